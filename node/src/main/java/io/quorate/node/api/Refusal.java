@@ -42,7 +42,18 @@ public record Refusal(Reason reason, String message, Map<String, String> metadat
         DISK_FULL,
         UNKNOWN_NODE,
         CHANGE_REFUSED,
-        INTERNAL
+        INTERNAL,
+        OFFSET_CONFLICT,
+        FEATURE_NOT_ENABLED,
+        UNKNOWN_GROUP,
+        UNKNOWN_MEMBER,
+        MEMBER_FENCED,
+        NOT_OWNER,
+        GROUP_NOT_EMPTY,
+        GROUP_CONFLICT,
+        REBALANCING,
+        LIMIT_REACHED,
+        FORBIDDEN
     }
 
     public Refusal {

@@ -11,7 +11,13 @@ import java.util.Arrays;
  */
 public enum Feature {
     /** The registry keeps the feature level of the cluster. */
-    LEVEL_IN_REGISTRY(1);
+    LEVEL_IN_REGISTRY(1),
+
+    /** Partitions store record batches of version 2. */
+    RECORD_BATCH_2(1),
+
+    /** The registry has the internal topic of the coordinators of consumer groups. */
+    CONSUMER_GROUPS(1);
 
     /** The highest level that this release knows. A release that reports no level knows level 0. */
     public static final int HIGHEST_LEVEL =

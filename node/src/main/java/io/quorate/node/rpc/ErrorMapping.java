@@ -78,16 +78,17 @@ public final class ErrorMapping {
 
     public static Status.Code codeOf(Reason reason) {
         return switch (reason) {
-            case NOT_LEADER, FENCED, PRODUCER_FENCED, UNKNOWN_PRODUCER, NOT_ENOUGH_NODES, CHANGE_REFUSED ->
+            case NOT_LEADER, FENCED, PRODUCER_FENCED, UNKNOWN_PRODUCER, NOT_ENOUGH_NODES, CHANGE_REFUSED, FEATURE_NOT_ENABLED, UNKNOWN_MEMBER, MEMBER_FENCED, NOT_OWNER, GROUP_NOT_EMPTY, GROUP_CONFLICT ->
                 Status.Code.FAILED_PRECONDITION;
             case NO_LEADER, LEADERSHIP_LOST, SHUTTING_DOWN, REPLICA_FAILED, NO_QUORUM -> Status.Code.UNAVAILABLE;
-            case OUT_OF_SEQUENCE -> Status.Code.ABORTED;
-            case UNKNOWN_TOPIC, UNKNOWN_PARTITION, TOPIC_RECREATED, UNKNOWN_NODE -> Status.Code.NOT_FOUND;
+            case OUT_OF_SEQUENCE, OFFSET_CONFLICT, REBALANCING -> Status.Code.ABORTED;
+            case UNKNOWN_TOPIC, UNKNOWN_PARTITION, TOPIC_RECREATED, UNKNOWN_NODE, UNKNOWN_GROUP -> Status.Code.NOT_FOUND;
             case TOPIC_EXISTS -> Status.Code.ALREADY_EXISTS;
             case INVALID_ARGUMENT, RECORD_TOO_LARGE, CORRUPT_BATCH -> Status.Code.INVALID_ARGUMENT;
-            case OVERLOADED, DISK_FULL -> Status.Code.RESOURCE_EXHAUSTED;
+            case OVERLOADED, DISK_FULL, LIMIT_REACHED -> Status.Code.RESOURCE_EXHAUSTED;
             case TRIMMED, BEYOND_TAIL -> Status.Code.OUT_OF_RANGE;
             case CORRUPT_REPLICA -> Status.Code.DATA_LOSS;
+            case FORBIDDEN -> Status.Code.PERMISSION_DENIED;
             case INTERNAL -> Status.Code.INTERNAL;
         };
     }
