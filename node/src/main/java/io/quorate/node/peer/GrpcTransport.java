@@ -210,7 +210,7 @@ public final class GrpcTransport implements Transport {
     }
 
     /** Replaces the set of peers that this node neither sends to nor listens to. Unknown ids are ignored. */
-    void isolate(SortedSet<NodeId> cutPeers) {
+    public void isolate(SortedSet<NodeId> cutPeers) {
         LOG.warn("fault injection: {} is cut off from {}", handshake.self(), cutPeers);
         links.forEach((peer, link) -> link.setCut(cutPeers.contains(peer)));
     }
