@@ -2,6 +2,7 @@
 package io.quorate.node;
 
 import io.quorate.logstore.LogStoreConfig;
+import io.quorate.node.coordinator.GroupSettings;
 import io.quorate.node.disk.DiskLimits;
 import io.quorate.node.repair.ScrubSettings;
 import io.quorate.node.seam.FileRoom;
@@ -29,6 +30,7 @@ import java.util.SortedMap;
  * @param scrub how often and how fast old segments are scrubbed
  * @param joins whether a node with an empty disk joins an existing cluster instead of founding one
  * @param fileRoom how many partitions the limit on open files allows
+ * @param groups the times and sizes of consumer groups
  */
 public record NodeSettings(
         String clusterId,
@@ -46,7 +48,8 @@ public record NodeSettings(
         long maxEventBytes,
         ScrubSettings scrub,
         boolean joins,
-        FileRoom fileRoom) {
+        FileRoom fileRoom,
+        GroupSettings groups) {
     /** Leaves room for the rest of a message within the 4 MiB that gRPC clients accept by default. */
     public static final int DEFAULT_MAX_BATCH_BYTES = (4 << 20) - (64 << 10);
 
@@ -55,6 +58,44 @@ public record NodeSettings(
     public static final long DEFAULT_MAX_TAIL_BYTES = 64 << 20;
     public static final long DEFAULT_MAX_UNREAD_BYTES = 128 << 20;
     public static final long DEFAULT_MAX_EVENT_BYTES = 4 << 20;
+
+    /** Creates settings with the defaults for consumer groups. */
+    public NodeSettings(
+            String clusterId,
+            NodeId nodeId,
+            SortedMap<NodeId, String> peerAddresses,
+            String clientAddress,
+            int tickMillis,
+            RaftConfig raft,
+            LogStoreConfig logStore,
+            DiskLimits disk,
+            int housekeepingMillis,
+            int maxBatchBytes,
+            long maxInflightBytes,
+            long maxTailBytes,
+            long maxEventBytes,
+            ScrubSettings scrub,
+            boolean joins,
+            FileRoom fileRoom) {
+        this(
+                clusterId,
+                nodeId,
+                peerAddresses,
+                clientAddress,
+                tickMillis,
+                raft,
+                logStore,
+                disk,
+                housekeepingMillis,
+                maxBatchBytes,
+                maxInflightBytes,
+                maxTailBytes,
+                maxEventBytes,
+                scrub,
+                joins,
+                fileRoom,
+                GroupSettings.DEFAULT);
+    }
 
     /** Creates settings without a limit on open files. */
     public NodeSettings(
@@ -137,6 +178,14 @@ public record NodeSettings(
     }
 
     public NodeSettings with(FileRoom room) {
+        return with(room, groups);
+    }
+
+    public NodeSettings with(GroupSettings otherGroups) {
+        return with(fileRoom, otherGroups);
+    }
+
+    private NodeSettings with(FileRoom room, GroupSettings otherGroups) {
         return new NodeSettings(
                 clusterId,
                 nodeId,
@@ -153,6 +202,7 @@ public record NodeSettings(
                 maxEventBytes,
                 scrub,
                 joins,
-                room);
+                room,
+                otherGroups);
     }
 }

@@ -11,6 +11,7 @@ import java.util.OptionalLong;
  *
  * @param featureLevel features up to this level are on
  * @param clock the clock of the reporting node; empty if that node is not admitted
+ * @param internalTopics the topics that the cluster keeps for itself; they are not among {@code topics}
  */
 public record ClusterView(
         String clusterId,
@@ -23,11 +24,41 @@ public record ClusterView(
         ScrubView scrub,
         int maxBatchBytes,
         int featureLevel,
-        Optional<ClockView> clock) {
+        Optional<ClockView> clock,
+        List<TopicView> internalTopics) {
     public ClusterView {
         nodes = List.copyOf(nodes);
         topics = List.copyOf(topics);
         localGroups = List.copyOf(localGroups);
+        internalTopics = List.copyOf(internalTopics);
+    }
+
+    /** Creates a view without internal topics. */
+    public ClusterView(
+            String clusterId,
+            int nodeId,
+            List<NodeView> nodes,
+            GroupView metadata,
+            List<TopicView> topics,
+            List<GroupView> localGroups,
+            DiskView disk,
+            ScrubView scrub,
+            int maxBatchBytes,
+            int featureLevel,
+            Optional<ClockView> clock) {
+        this(
+                clusterId,
+                nodeId,
+                nodes,
+                metadata,
+                topics,
+                localGroups,
+                disk,
+                scrub,
+                maxBatchBytes,
+                featureLevel,
+                clock,
+                List.of());
     }
 
     /** Creates a view with feature level 0 and no clock. */

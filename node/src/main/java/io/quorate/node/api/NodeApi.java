@@ -92,6 +92,20 @@ public interface NodeApi {
         then.accept(Optional.empty());
     }
 
+    /**
+     * Waits until this node knows every change of topics and nodes that was acknowledged before this call. A node that
+     * cannot reach the metadata leader goes on with its own copy of the registry.
+     */
+    default void whenCurrent(Runnable then) {
+        then.run();
+    }
+
+    /** Returns the operations on consumer groups. Ask for each request: the node may stop serving them. */
+    default Result<GroupApi> groups() {
+        return new Result.Refused<>(
+                Refusal.of(Refusal.Reason.FEATURE_NOT_ENABLED, "this node does not serve consumer groups"));
+    }
+
     ClusterView view();
 
     /** Answers with events from this node's flight recorder. */

@@ -43,6 +43,7 @@ final class ViewCodec {
         view.clock().ifPresent(clock -> response.setClock(toProto(clock)));
         view.nodes().forEach(node -> response.addNodes(toProto(node)));
         view.topics().forEach(topic -> response.addTopics(toProto(topic)));
+        view.internalTopics().forEach(topic -> response.addInternalTopics(toProto(topic)));
         view.localGroups().forEach(group -> response.addLocalGroups(toProto(group)));
         return response.build();
     }

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.api;
+
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * The operations on consumer groups, free of gRPC. They mirror {@code quorate.v1.GroupService}, which documents the
+ * rules. The implementation validates names and sizes.
+ *
+ * <p>Any node answers {@link #findCoordinator} and {@link #list}. For the other requests, a node that does not
+ * coordinate the group refuses as NOT_LEADER. Event loop only. Answers may arrive before the call returns.
+ */
+public interface GroupApi {
+    /** The internal topic that stores the groups. No topic of a user can have this name. */
+    String TOPIC = "@groups";
+
+    /**
+     * The node that coordinates a group.
+     *
+     * @param address where clients reach it, host:port
+     * @param partition the partition of {@link #TOPIC} that stores the group
+     */
+    record Location(int nodeId, String address, int partition) {}
+
+    void findCoordinator(String group, Consumer<Result<Location>> answer);
+
+    /** Opens the stream of a member. The sink is called until it is refused or the stream is closed. */
+    GroupMembers.Stream join(GroupMembers.Hello hello, GroupMembers.Sink sink);
+
+    /** @param keepPartitions whether the partitions of a static member wait for its heir */
+    void leave(String group, String memberId, boolean keepPartitions, Consumer<Result<Boolean>> answer);
+
+    /** Answers with the offsets that the group has after the commit, in the order of the request. */
+    void commit(GroupOffsets.Commit commit, Consumer<Result<List<Long>>> answer);
+
+    /** @param topics empty selects the topics for which the group has offsets or members */
+    void offsets(String group, List<String> topics, boolean withLag, Consumer<Result<GroupOffsets>> answer);
+
+    void reset(GroupOffsets.Reset reset, Consumer<Result<GroupOffsets>> answer);
+
+    void describe(String group, Consumer<Result<GroupDescription>> answer);
+
+    /** Answers with the groups of the whole cluster, sorted by name. */
+    void list(Consumer<Result<List<GroupDescription.Summary>>> answer);
+
+    /** @param generation the generation that the group must have; 0 matches any */
+    void delete(String group, long generation, Consumer<Result<Boolean>> answer);
+}

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.api;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+
+/**
+ * The positions of a consumer group, and the requests that change them.
+ *
+ * @param generation 0 if there is no such group
+ * @param partitions sorted by topic and partition
+ */
+public record GroupOffsets(long generation, List<Position> partitions) {
+    public GroupOffsets {
+        partitions = List.copyOf(partitions);
+    }
+
+    /**
+     * The position of a group in one partition.
+     *
+     * @param nextOwner the member that waits for the partition; empty if none does
+     * @param marks empty if they were not asked for, or the partition's leader did not answer
+     */
+    public record Position(
+            TopicPartition partition,
+            Optional<Committed> committed,
+            Optional<Owner> owner,
+            String nextOwner,
+            Optional<Marks> marks) {
+        /** Returns how many kept records the group has not committed; empty without marks. */
+        public OptionalLong lag() {
+            if (marks.isEmpty()) {
+                return OptionalLong.empty();
+            }
+            long next = Math.max(
+                    marks.get().lowWatermark(), committed.map(Committed::offset).orElse(0L));
+            return OptionalLong.of(Math.max(0, marks.get().highWatermark() - next));
+        }
+
+        public Position withMarks(Optional<Marks> found) {
+            return new Position(partition, committed, owner, nextOwner, found);
+        }
+    }
+
+    /**
+     * @param offset the next offset to read
+     * @param timeMillis the cluster's time of the commit
+     */
+    public record Committed(long offset, String text, long timeMillis) {}
+
+    /**
+     * @param generation the generation in which the member got the partition
+     * @param revoking whether the member was told to give it up
+     */
+    public record Owner(String memberId, long generation, boolean revoking) {}
+
+    /**
+     * A request to store offsets.
+     *
+     * @param memberId empty for a group without members
+     * @param sequence orders the commits of a member; with 0, offsets only rise
+     */
+    public record Commit(String group, String memberId, long sequence, List<Offset> offsets) {
+        public Commit {
+            offsets = List.copyOf(offsets);
+        }
+    }
+
+    /** @param generation the one in which the member got the partition; without a member, the group's or 0 */
+    public record Offset(TopicPartition partition, long offset, long generation, String text) {}
+
+    /**
+     * A request to move the offsets of a group without members.
+     *
+     * @param generation the generation that the group must have; 0 matches any
+     */
+    public record Reset(String group, List<Target> targets, boolean dryRun, long generation) {
+        public Reset {
+            targets = List.copyOf(targets);
+        }
+    }
+
+    /**
+     * @param topic empty selects every topic for which the group has offsets
+     * @param partition empty selects every partition
+     * @param value the offset, or the time in ms since 1970; otherwise 0
+     */
+    public record Target(String topic, OptionalInt partition, To to, long value) {}
+
+    public enum To {
+        START,
+        END,
+        TIME,
+        OFFSET
+    }
+}
