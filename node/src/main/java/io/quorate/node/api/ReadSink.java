@@ -6,6 +6,18 @@ import java.util.List;
 
 /** Receives the results of a read, on the event loop. */
 public interface ReadSink {
+    /**
+     * The read has found its range. This comes before any entries, possibly before {@link NodeApi#read} returns.
+     *
+     * @param endOffset exclusive; {@code Long.MAX_VALUE} if the read has no end
+     */
+    default void onBegin(long startOffset, long endOffset) {}
+
+    /** The most bytes that the sink wants at once; 1 or more. It gets one entry even if that is larger. */
+    default long maxChunkBytes() {
+        return Long.MAX_VALUE;
+    }
+
     /** Whether the sink can take more now. After false, it calls {@link ReadSession#resume} when it is ready again. */
     boolean isReady();
 
