@@ -19,7 +19,7 @@ public final class Answers {
     private Answers() {}
 
     /** Runs {@code answer} once the node knows whether the partition exists; see {@link NodeApi#whenKnown}. */
-    static void whenKnown(NodeApi node, TopicPartition partition, StreamObserver<?> client, Runnable answer) {
+    public static void whenKnown(NodeApi node, TopicPartition partition, StreamObserver<?> client, Runnable answer) {
         Consumer<Refusal> refuse = refusal -> client.onError(ErrorMapping.toStatus(refusal));
         node.whenKnown(partition, refusal -> unlessRefused(refusal, refuse, answer));
     }
@@ -28,7 +28,7 @@ public final class Answers {
      * Runs {@code answer} unless there is a refusal. An exception ends the call as INTERNAL: this may run later, when
      * no {@link CallGate} is there to catch it.
      */
-    static void unlessRefused(Optional<Refusal> refusal, Consumer<Refusal> refuse, Runnable answer) {
+    public static void unlessRefused(Optional<Refusal> refusal, Consumer<Refusal> refuse, Runnable answer) {
         if (refusal.isPresent()) {
             refuse.accept(refusal.get());
             return;
@@ -41,10 +41,12 @@ public final class Answers {
         }
     }
 
-    static <T, P> void send(StreamObserver<P> client, Result<T> result, Function<T, P> toResponse) {
+    /** Answers a request that is safe to send again after an unknown outcome. */
+    public static <T, P> void send(StreamObserver<P> client, Result<T> result, Function<T, P> toResponse) {
         result.map(toResponse)
                 .ifOkOrElse(
-                        response -> send(client, response), refusal -> client.onError(ErrorMapping.toStatus(refusal)));
+                        response -> send(client, response),
+                        refusal -> client.onError(ErrorMapping.withRetryable(refusal, Retries.mayHelp(refusal, true))));
     }
 
     public static <P> void send(StreamObserver<P> client, P response) {

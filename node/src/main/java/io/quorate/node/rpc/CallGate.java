@@ -45,12 +45,12 @@ public final class CallGate implements ServerInterceptor {
     }
 
     /** The refusal for a call that arrives or still runs while the node shuts down. */
-    static Refusal shuttingDown() {
+    public static Refusal shuttingDown() {
         return new Refusal(
                 Reason.SHUTTING_DOWN, "the node is shutting down; use another one", Map.of(), SHUTDOWN_RETRY_MILLIS);
     }
 
-    static Refusal internalError() {
+    public static Refusal internalError() {
         return Refusal.of(Reason.INTERNAL, "internal error; the server's log has the details");
     }
 

@@ -11,9 +11,7 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Headers;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
-import java.nio.charset.StandardCharsets;
 import java.util.Base64;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -58,27 +56,16 @@ final class ClientStream {
         Status status = why.getStatus();
         Http2Headers trailers = new DefaultHttp2Headers()
                 .setInt("grpc-status", status.getCode().value())
-                .set("grpc-message", percentEncoded(status.getDescription()));
+                .set("grpc-message", ErrorMapping.percentEncoded(status.getDescription()));
         Metadata metadata = why.getTrailers();
         for (String key : metadata.keys()) {
             if (key.endsWith(Metadata.BINARY_HEADER_SUFFIX)) {
                 byte[] value = metadata.get(Metadata.Key.of(key, Metadata.BINARY_BYTE_MARSHALLER));
                 trailers.set(key, Base64.getEncoder().withoutPadding().encodeToString(value));
+            } else {
+                trailers.set(key, metadata.get(Metadata.Key.of(key, Metadata.ASCII_STRING_MARSHALLER)));
             }
         }
         return trailers;
-    }
-
-    /** Escapes the percent sign and all bytes except printable ASCII, as gRPC over HTTP/2 requires. */
-    private static String percentEncoded(String text) {
-        StringBuilder encoded = new StringBuilder();
-        for (byte character : text.getBytes(StandardCharsets.UTF_8)) {
-            if (character >= ' ' && character <= '~' && character != '%') {
-                encoded.append((char) character);
-            } else {
-                encoded.append(String.format(Locale.ROOT, "%%%02X", character));
-            }
-        }
-        return encoded.toString();
     }
 }

@@ -13,18 +13,23 @@ import java.util.OptionalLong;
 public final class Requests {
     private Requests() {}
 
-    /** Thrown for an invalid request. The client gets INVALID_ARGUMENT. */
-    static final class InvalidRequestException extends Exception {
+    /** Thrown for an invalid request. The client gets its refusal. */
+    public static final class InvalidRequestException extends Exception {
         private static final long serialVersionUID = 1L;
 
         private final transient Refusal refusal;
 
-        InvalidRequestException(String field, String message) {
-            super(message);
-            this.refusal = invalid(field, message);
+        public InvalidRequestException(String field, String message) {
+            this(invalid(field, message));
         }
 
-        Refusal refusal() {
+        public InvalidRequestException(Refusal refusal) {
+            // No stack trace: one message can have thousands of invalid items.
+            super(refusal.message(), null, false, false);
+            this.refusal = refusal;
+        }
+
+        public Refusal refusal() {
             return refusal;
         }
     }
@@ -33,11 +38,11 @@ public final class Requests {
         return new Refusal(Reason.INVALID_ARGUMENT, field + ": " + message, Map.of("field", field), -1);
     }
 
-    static TopicPartition partition(String topic, int partition, long groupId) throws InvalidRequestException {
+    public static TopicPartition partition(String topic, int partition, long groupId) throws InvalidRequestException {
         return new TopicPartition(topic, count("partition", partition), number("group_id", groupId));
     }
 
-    static int count(String field, int unsigned) throws InvalidRequestException {
+    public static int count(String field, int unsigned) throws InvalidRequestException {
         if (unsigned < 0) {
             throw new InvalidRequestException(
                     field, "at most " + Integer.MAX_VALUE + ", was " + Integer.toUnsignedString(unsigned));
@@ -45,7 +50,7 @@ public final class Requests {
         return unsigned;
     }
 
-    static long number(String field, long unsigned) throws InvalidRequestException {
+    public static long number(String field, long unsigned) throws InvalidRequestException {
         if (unsigned < 0) {
             throw new InvalidRequestException(
                     field, "at most " + Long.MAX_VALUE + ", was " + Long.toUnsignedString(unsigned));
@@ -53,7 +58,7 @@ public final class Requests {
         return unsigned;
     }
 
-    static OptionalLong optional(boolean present, String field, long unsigned) throws InvalidRequestException {
+    public static OptionalLong optional(boolean present, String field, long unsigned) throws InvalidRequestException {
         return present ? OptionalLong.of(number(field, unsigned)) : OptionalLong.empty();
     }
 }

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
  * <p>One timer serves all calls. It spreads them over {@link #SLOTS} time slots, so that thousands of calls do not
  * block the event loop at once. Event loop only.
  */
-final class SignsOfLife {
+public final class SignsOfLife {
     /** Clients try another node after 3 s of silence. */
     static final int EVERY_MILLIS = 2_000;
 
@@ -34,7 +34,7 @@ final class SignsOfLife {
     private int calls;
     private boolean running;
 
-    SignsOfLife(EventLoop loop) {
+    public SignsOfLife(EventLoop loop) {
         this.loop = loop;
     }
 
@@ -43,7 +43,7 @@ final class SignsOfLife {
      *
      * @return an action that stops the signs
      */
-    Runnable begin(Runnable sign) {
+    public Runnable begin(Runnable sign) {
         begun = (begun + 1) % (SLOTS * CALLS_IN_A_ROW);
         Set<Runnable> slot = slots.get(begun / CALLS_IN_A_ROW);
         slot.add(sign);

@@ -16,6 +16,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.quorate.node.api.Refusal;
+import io.quorate.v1.LogServiceGrpc;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,9 +26,10 @@ import org.slf4j.LoggerFactory;
  * no memory for a response, only its call ends.
  *
  * <p>The budget ends only calls of methods with {@code idempotency_level = NO_SIDE_EFFECTS}. A client that has changed
- * something must get its result instead of a refusal. Event loop only.
+ * something must get its result instead of a refusal. MultiAppend is the exception, because its responses can be large:
+ * it is broken off without a reason. Event loop only.
  */
-final class UnreadAnswers implements ServerInterceptor {
+public final class UnreadAnswers implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(UnreadAnswers.class);
     private static final Context.Key<UnreadBudget.Account> ACCOUNT = Context.key("unread");
 
@@ -39,22 +41,23 @@ final class UnreadAnswers implements ServerInterceptor {
     private final UnreadBudget budget;
     private final NetworkThread network;
 
-    UnreadAnswers(UnreadBudget budget, NetworkThread network) {
+    public UnreadAnswers(UnreadBudget budget, NetworkThread network) {
         this.budget = budget;
         this.network = network;
     }
 
     /** The account of the current call. */
-    static UnreadBudget.Account account() {
+    public static UnreadBudget.Account account() {
         return ACCOUNT.get();
     }
 
     /** Memory that a message of this size takes until it is sent. */
-    static long footprint(long messageBytes) {
+    public static long footprint(long messageBytes) {
         return MESSAGE_BYTES + messageBytes + messageBytes / ROUNDING_DIVISOR;
     }
 
-    private static boolean changesNothing(MethodDescriptor<?, ?> method) {
+    /** Whether the method is declared to have no side effects. */
+    public static boolean changesNothing(MethodDescriptor<?, ?> method) {
         return method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema
                 && schema.getMethodDescriptor().getOptions().getIdempotencyLevel() == IdempotencyLevel.NO_SIDE_EFFECTS;
     }
@@ -80,7 +83,10 @@ final class UnreadAnswers implements ServerInterceptor {
             super(call);
             this.stream = stream;
             this.mayEnd = changesNothing(call.getMethodDescriptor());
-            this.account = budget.open(mayEnd ? Optional.of(this) : Optional.empty());
+            boolean mayBreakOff = call.getMethodDescriptor()
+                    .getFullMethodName()
+                    .equals(LogServiceGrpc.getMultiAppendMethod().getFullMethodName());
+            this.account = budget.open(mayEnd || mayBreakOff ? Optional.of(this) : Optional.empty());
         }
 
         @Override
@@ -121,7 +127,7 @@ final class UnreadAnswers implements ServerInterceptor {
 
         @Override
         public void end(Refusal refusal) {
-            StatusRuntimeException status = ErrorMapping.toStatus(refusal);
+            StatusRuntimeException status = mayEnd ? ErrorMapping.toStatus(refusal) : ErrorMapping.brokenOff(refusal);
             if (account.hasUnread() && stream.isPresent()) {
                 ended = true;
                 stream.get().end(status);

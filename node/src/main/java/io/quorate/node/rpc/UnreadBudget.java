@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,7 +60,7 @@ public final class UnreadBudget {
     private static final Logger LOG = LoggerFactory.getLogger(UnreadBudget.class);
 
     /** A call that the budget may end. */
-    interface Call {
+    public interface Call {
         /** Ends the call at once and frees its unread responses. */
         void end(Refusal refusal);
     }
@@ -67,7 +68,7 @@ public final class UnreadBudget {
     private final long limitBytes;
     private final EventLoop loop;
 
-    /** Accounts with unread responses whose calls may be ended. */
+    /** Accounts with unread or held responses whose calls may be ended. */
     private final Set<Account> holders = new LinkedHashSet<>();
     /** The key of both queues is the ticket, so they are in order of arrival. */
     private final NavigableMap<Long, Account> promptWaiting = new TreeMap<>();
@@ -87,7 +88,7 @@ public final class UnreadBudget {
         this.loop = loop;
     }
 
-    /** Bytes of unread responses, plus the bytes that reads have reserved. */
+    /** Bytes of unread responses, plus the bytes that reads have reserved or hold. */
     public long usedBytes() {
         return usedBytes;
     }
@@ -98,7 +99,7 @@ public final class UnreadBudget {
 
     /** @param call empty if the budget must never end the call */
     Account open(Optional<Call> call) {
-        return new Account(call);
+        return new Account(call, null);
     }
 
     /** A message of any size fits if the budget is otherwise unused. */
@@ -109,7 +110,7 @@ public final class UnreadBudget {
         return usedBytes == 0 || usedBytes + bytes <= (prompt ? limitBytes : limitBytes - limitBytes / PROMPT_DIVISOR);
     }
 
-    Refusal refusal() {
+    public Refusal refusal() {
         return new Refusal(
                 Reason.OVERLOADED,
                 "this node has " + usedBytes + " bytes of unread responses; the limit is " + limitBytes
@@ -183,8 +184,8 @@ public final class UnreadBudget {
         }
         if (missing > 0) {
             for (Account account : slowHolders(now)) {
-                missing -= account.unreadBytes;
-                end(account, tooSlow(account.unreadBytes, now - account.sinceNanos), now);
+                missing -= account.occupiedBytes();
+                end(account, tooSlow(account.occupiedBytes(), account.stalledNanos(now)), now);
                 if (missing <= 0) {
                     break;
                 }
@@ -196,8 +197,7 @@ public final class UnreadBudget {
     private List<Account> slowHolders(long now) {
         return holders.stream()
                 .filter(holder -> holder.isTooSlow(now))
-                .sorted(Comparator.comparingLong((Account holder) -> holder.unreadBytes)
-                        .reversed())
+                .sorted(Comparator.comparingLong(Account::occupiedBytes).reversed())
                 .toList();
     }
 
@@ -214,7 +214,7 @@ public final class UnreadBudget {
     }
 
     /** The memory that one call uses or waits for. */
-    final class Account {
+    public final class Account {
         private final Optional<Call> call;
         private long unreadBytes;
         private long ownReservedBytes;
@@ -230,13 +230,45 @@ public final class UnreadBudget {
         /** When the oldest unread response was sent, or when the call began to wait. */
         private long sinceNanos;
 
-        private Account(Optional<Call> call) {
+        /** The account that is charged for this one's responses: that of its stream, or this one. */
+        private final Account stream;
+
+        private long heldBytes;
+        private long heldSinceNanos;
+
+        private Account(Optional<Call> call, @Nullable Account stream) {
             this.call = call;
+            this.stream = stream == null ? this : stream;
+        }
+
+        /** Opens an account with which one lane of this stream reserves and waits. The lane must close it. */
+        public Account openLane(Call lane) {
+            return new Account(Optional.of(lane), this);
+        }
+
+        /** Sets the bytes that the call keeps for responses that it has not sent yet. This counts as progress. */
+        public void hold(long bytes) {
+            if (!closed) {
+                usedBytes += bytes - heldBytes;
+                heldBytes = bytes;
+                heldSinceNanos = loop.clock().nanoTime();
+                onChanged();
+            }
+        }
+
+        /** Whether half of the budget would still be free after these bytes. */
+        public boolean canSpare(long bytes) {
+            return usedBytes + bytes <= limitBytes / 2;
+        }
+
+        /** The refusal for an answer that is not admitted. */
+        public Refusal overloaded() {
+            return refusal();
         }
 
         /** Whether an answer of this size may be sent at once. */
-        boolean admits(long bytes) {
-            return usedBytes == 0 || usedBytes + bytes <= limitBytes + limitBytes / PROMPT_DIVISOR;
+        public boolean admits(long bytes) {
+            return usedBytes == heldBytes || usedBytes + bytes <= limitBytes + limitBytes / PROMPT_DIVISOR;
         }
 
         /**
@@ -245,7 +277,7 @@ public final class UnreadBudget {
          * @param retry runs when the call should try again, if there is no room now
          * @return whether the room is reserved
          */
-        boolean reserve(long bytes, Runnable retry) {
+        public boolean reserve(long bytes, Runnable retry) {
             if (bytes <= ownReservedBytes) {
                 return true;
             }
@@ -253,8 +285,8 @@ public final class UnreadBudget {
             if (closed) {
                 return false;
             }
-            NavigableMap<Long, Account> queue = prompt ? promptWaiting : othersWaiting;
-            if ((hasTurn || queue.isEmpty()) && fits(bytes, prompt)) {
+            NavigableMap<Long, Account> queue = stream.prompt ? promptWaiting : othersWaiting;
+            if ((hasTurn || queue.isEmpty()) && fits(bytes, stream.prompt)) {
                 ownReservedBytes = bytes;
                 reservedBytes += bytes;
                 usedBytes += bytes;
@@ -285,7 +317,7 @@ public final class UnreadBudget {
         }
 
         /** Frees the reserved room that was not used. */
-        void cancelReservation() {
+        public void cancelReservation() {
             if (ownReservedBytes > 0) {
                 usedBytes -= ownReservedBytes;
                 reservedBytes -= ownReservedBytes;
@@ -324,7 +356,8 @@ public final class UnreadBudget {
         }
 
         /** Frees all memory of a call that has ended. */
-        void close() {
+        public void close() {
+            hold(0);
             closed = true;
             leaveQueue();
             cancelReservation();
@@ -335,14 +368,30 @@ public final class UnreadBudget {
             if (unreadBytes > 0) {
                 usedBytes -= unreadBytes;
                 unreadBytes = 0;
-                holders.remove(this);
-                serveSoon();
+                onChanged();
             }
         }
 
+        private void onChanged() {
+            if (occupiedBytes() > 0 && call.isPresent()) {
+                holders.add(this);
+            } else {
+                holders.remove(this);
+            }
+            serveSoon();
+        }
+
+        private long occupiedBytes() {
+            return unreadBytes + heldBytes;
+        }
+
+        private long stalledNanos(long now) {
+            return now - (unreadBytes > 0 ? sinceNanos : heldSinceNanos);
+        }
+
         private boolean isTooSlow(long now) {
-            long needed = GRACE_NANOS + unreadBytes * TimeUnit.SECONDS.toNanos(1) / MIN_BYTES_PER_SECOND;
-            return now - sinceNanos > Math.min(needed, MAX_READ_NANOS);
+            long needed = GRACE_NANOS + occupiedBytes() * TimeUnit.SECONDS.toNanos(1) / MIN_BYTES_PER_SECOND;
+            return stalledNanos(now) > Math.min(needed, MAX_READ_NANOS);
         }
     }
 }

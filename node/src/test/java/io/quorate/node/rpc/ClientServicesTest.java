@@ -927,11 +927,16 @@ class ClientServicesTest {
             List<String> asked = new ArrayList<>();
             AnyCall.methods()
                     .filter(method -> namesTopic(AnyCall.request(method).getDescriptorForType()))
+                    // Lanes are refused by a message instead of a status.
+                    .filter(method -> !method.getBareMethodName().startsWith("Multi"))
                     .filter(method -> !changes.contains(method.getBareMethodName()))
                     .forEach(method -> {
                         Message request = requests.getOrDefault(method.getBareMethodName(), AnyCall.request(method));
                         AnyCall call = AnyCall.make(channel, method, request);
-                        assertEquals("it may be new", call.status().getDescription(), method.getBareMethodName());
+                        assertEquals(
+                                "it may be new [NO_LEADER]",
+                                call.status().getDescription(),
+                                method.getBareMethodName());
                         asked.add(method.getBareMethodName());
                     });
 

@@ -14,13 +14,18 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.v1.AppendRequest;
 import io.quorate.v1.ErrorReason;
+import io.quorate.v1.PlainRecords;
+import io.quorate.wire.RecordBatchBuilder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -48,12 +53,55 @@ class ErrorMappingTest {
 
         com.google.rpc.Status status = StatusProto.fromThrowable(thrown);
         assertEquals(ErrorMapping.codeOf(reason), thrown.getStatus().getCode());
-        assertEquals("what happened", status.getMessage());
+        assertEquals("what happened [" + reason + "]", status.getMessage());
         assertEquals(1, status.getDetailsCount());
         ErrorInfo info = status.getDetails(0).unpack(ErrorInfo.class);
         assertEquals(reason.name(), info.getReason());
         assertEquals("quorate", info.getDomain());
         assertEquals(Map.of("key", "value"), info.getMetadataMap());
+        assertEquals(Optional.of(refusal), ErrorMapping.refusalOf(thrown.getStatus(), thrown.getTrailers()));
+    }
+
+    @Test
+    @DisplayName("repeats reason, delay, leader and metadata as plain trailers, with a user's text escaped")
+    void plainTrailers() {
+        Refusal refusal = Refusal.of(Reason.NOT_LEADER, "elsewhere")
+                .with("leader_address", "[::1]:7401")
+                .with("next_offset", 7)
+                .with("topic", " ß\r\nx: 5% ")
+                .retryAfter(1_250);
+
+        StatusRuntimeException thrown = ErrorMapping.toStatus(refusal);
+
+        assertEquals("NOT_LEADER", trailer(thrown, "quorate-reason"));
+        assertEquals("true", trailer(thrown, "quorate-retryable"));
+        assertEquals("1250", trailer(thrown, "quorate-retry-ms"));
+        assertEquals("[::1]:7401", trailer(thrown, "quorate-leader"));
+        assertEquals("7", trailer(thrown, "quorate-next-offset"));
+        assertEquals("%20%C3%9F%0D%0Ax: 5%25%20", trailer(thrown, "quorate-topic"));
+        assertEquals(Optional.of(refusal), ErrorMapping.refusalOf(thrown.getStatus(), thrown.getTrailers()));
+    }
+
+    @ParameterizedTest(name = "producer id {0}")
+    @ValueSource(longs = {0, 7})
+    @DisplayName("is retryable after an append with an unknown outcome only if the append has a producer id")
+    void unknownOutcome(long producerId) {
+        Refusal lost = Refusal.of(Reason.LEADERSHIP_LOST, "unknown").retryAfter(5);
+        RecordBatchBuilder batch = new RecordBatchBuilder(0);
+        batch.append(0, null, new byte[0]);
+
+        for (AppendRequest.Builder request : List.of(
+                AppendRequest.newBuilder().setBatch(batch.buildView(producerId, 0, 0)),
+                AppendRequest.newBuilder().setRecords(PlainRecords.newBuilder().setProducerId(producerId)))) {
+            StatusRuntimeException thrown = ErrorMapping.toStatus(lost, request.build());
+
+            assertEquals(String.valueOf(producerId != 0), trailer(thrown, "quorate-retryable"));
+            assertEquals(producerId != 0 ? "5" : null, trailer(thrown, "quorate-retry-ms"));
+        }
+    }
+
+    private static String trailer(StatusRuntimeException thrown, String name) {
+        return thrown.getTrailers().get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));
     }
 
     @Test
@@ -69,7 +117,7 @@ class ErrorMappingTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"x", "ß", "\uD83D\uDE00", "\n"})
+    @ValueSource(strings = {"x", "%", "ß", "\uD83D\uDE00", "\n"})
     @DisplayName("fits into the headers that clients accept, even if it quotes very long names")
     void longNames(String letter) {
         String name = letter.repeat(20_000);
@@ -82,9 +130,9 @@ class ErrorMappingTest {
                 thrown.getTrailers().get(Metadata.Key.of("grpc-status-details-bin", Metadata.BINARY_BYTE_MARSHALLER));
         int messageBytes = 0;
         for (byte letterByte : thrown.getStatus().getDescription().getBytes(StandardCharsets.UTF_8)) {
-            messageBytes += letterByte >= ' ' ? 1 : 3;
+            messageBytes += letterByte >= ' ' && letterByte != '%' ? 1 : 3;
         }
-        assertTrue(details.length * 4 / 3 + messageBytes < 7 << 10, details.length + " and " + messageBytes);
+        assertTrue(details.length * 4 / 3 + messageBytes < 6 << 10, details.length + " and " + messageBytes);
         assertTrue(thrown.getStatus().getDescription().startsWith("no topic " + letter));
     }
 
