@@ -35,6 +35,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -117,9 +118,14 @@ public final class QuorateServer implements AutoCloseable {
      * @throws io.quorate.logstore.StorageException if the data directory is in use, of another node, or unreadable
      */
     public static QuorateServer start(ServerOptions options) {
+        return start(options, UnaryOperator.identity());
+    }
+
+    /** Starts a server whose seams a test has wrapped, to inject faults. */
+    public static QuorateServer start(ServerOptions options, UnaryOperator<NodeRuntime.Seams> wrap) {
         QuorateServer server = new QuorateServer(options);
         try {
-            server.start();
+            server.open(wrap);
             return server;
         } catch (RuntimeException | Error failure) {
             server.stop(Duration.ZERO);
@@ -190,6 +196,15 @@ public final class QuorateServer implements AutoCloseable {
     }
 
     /**
+     * Ends ports and threads without stopping the runtime, as a crash would. The caller has cut off the runtime's
+     * seams, and closes its files.
+     */
+    public void abandon() {
+        runtimeStarted = false;
+        stop(Duration.ZERO);
+    }
+
+    /**
      * The longest time that a stop takes, even if a thread hangs. A service manager must wait this long before it kills
      * the process.
      */
@@ -202,12 +217,12 @@ public final class QuorateServer implements AutoCloseable {
         stop(DEFAULT_GRACE);
     }
 
-    private void start() {
+    private void open(UnaryOperator<NodeRuntime.Seams> wrap) {
         clientServer = Listeners.openForClients(options, loop, clientGate, unread, health, log, this::api);
         peerServer = Listeners.openForPeers(options, loop, peerGate, transport);
         settings = withActualPorts(settings, clientServer.getPort(), peerServer.getPort());
         peerGate.open();
-        onLoop(this::startRuntime);
+        onLoop(() -> startRuntime(wrap));
         metricsServer = options.metricsListen()
                 .map(address -> MetricsServer.start(
                         address, "quorate-" + settings.nodeId() + "-metrics", metrics.orElseThrow(), loop, this::api));
@@ -244,10 +259,10 @@ public final class QuorateServer implements AutoCloseable {
     }
 
     /** Runs on the loop, so that no other task of the node runs during recovery. */
-    private void startRuntime() {
+    private void startRuntime(UnaryOperator<NodeRuntime.Seams> wrap) {
         runtime = new NodeRuntime(
                 settings,
-                new NodeRuntime.Seams(
+                wrap.apply(new NodeRuntime.Seams(
                         loop,
                         new NioDisk(),
                         options.dataDirectory(),
@@ -257,7 +272,7 @@ public final class QuorateServer implements AutoCloseable {
                         transport,
                         prng.split(),
                         metrics.map(ReplicaObserver.class::cast).orElse(ReplicaObserver.NONE),
-                        this::fail));
+                        this::fail)));
         runtime.start();
         runtimeStarted = true;
     }
@@ -267,7 +282,8 @@ public final class QuorateServer implements AutoCloseable {
         return requireNonNull(runtime);
     }
 
-    private NodeApi api() {
+    /** The node behind the ports. Event loop only. */
+    public NodeApi api() {
         return runtime().api();
     }
 

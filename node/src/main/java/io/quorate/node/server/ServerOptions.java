@@ -82,6 +82,23 @@ public record ServerOptions(
                 onFatal);
     }
 
+    /** Returns a copy that listens on any free ports of the same hosts. The advertised addresses stay. */
+    public ServerOptions onAnyPorts() {
+        return new ServerOptions(
+                settings,
+                dataDirectory,
+                anyPort(clientListen),
+                anyPort(peerListen),
+                metricsListen.map(ServerOptions::anyPort),
+                faultInjection,
+                maxUnreadBytes,
+                onFatal);
+    }
+
+    private static InetSocketAddress anyPort(InetSocketAddress address) {
+        return new InetSocketAddress(address.getAddress(), 0);
+    }
+
     private static InetSocketAddress resolve(HostPort address) {
         return new InetSocketAddress(address.host(), address.port());
     }
