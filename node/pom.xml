@@ -13,7 +13,8 @@
   <properties>
     <!-- No other module is being built by now, so the tests can use both processors. -->
     <forkCount>2</forkCount>
-    <quorate.unpublished>true</quorate.unpublished>
+    <!-- Published because the test kit needs it, but its classes are no API. -->
+    <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
 
   <dependencies>
