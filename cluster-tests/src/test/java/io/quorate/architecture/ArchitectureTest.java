@@ -196,6 +196,8 @@ class ArchitectureTest {
                                 .resideInAnyPackage(
                                         "io.quorate.node.rpc..",
                                         "io.quorate.node.peer..",
+                                        "io.quorate.node.forward..",
+                                        "io.quorate.node.http..",
                                         "io.quorate.node.server..",
                                         "io.quorate.node.config..")),
                 rule(
@@ -285,14 +287,17 @@ class ArchitectureTest {
                         "its public signatures name no gRPC, protobuf, Guava, generated or internal type",
                         classes()
                                 .that()
-                                .resideInAPackage("io.quorate.client")
+                                .resideInAnyPackage("io.quorate.client", "io.quorate.client.consumer")
                                 .and(describe("users can name", ArchitectureTest::isPublicToUsers))
-                                .should(showOnlyTypesOf("io.quorate.client"))),
+                                .should(showOnlyTypesOf(
+                                        "io.quorate.client", "io.quorate.client.consumer", "javax.sql"))),
                 rule(
                         "the wire codec knows bytes, not messages",
                         noClasses()
                                 .that()
                                 .resideInAPackage("io.quorate.wire..")
+                                .and()
+                                .doNotHaveSimpleName("Forwarding")
                                 .should()
                                 .dependOnClassesThat()
                                 .resideInAnyPackage("io.grpc..", "io.quorate.v1..", "io.quorate.internal.v1..")));

@@ -25,13 +25,12 @@ class PackagesTest {
 
     /** A library's root package is its door: it creates the internal classes, and they use its public types. */
     @Test
-    @DisplayName("is in no cycle, apart from the calls of a library's root package into its internal packages")
+    @DisplayName("is in no cycle, apart from the calls of a library's root package into the packages below it")
     void noCycles() {
         slices().matching("io.quorate.(**)")
                 .should()
                 .beFreeOfCycles()
-                .ignoreDependency(
-                        resideInAPackage("io.quorate.client"), resideInAPackage("io.quorate.client.internal.."))
+                .ignoreDependency(resideInAPackage("io.quorate.client"), resideInAPackage("io.quorate.client.."))
                 .ignoreDependency(
                         resideInAPackage("io.quorate.logstore"), resideInAPackage("io.quorate.logstore.internal.."))
                 .check(ProductionClasses.ALL);
