@@ -42,6 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ReplicaRepair {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRepair.class);
+    private static final String PERHAPS_GIVEN_UP = "; the damaged records may have been given up already";
 
     /** Fetched entries are written to the log once they exceed this size, in {@code LogEntry.sizeBytes()}. */
     static final int PART_BYTES = 32 << 20;
@@ -455,11 +456,12 @@ final class ReplicaRepair {
                 fault -> {
                     answer.accept(new Result.Refused<>(interruptedBy(fault)));
                     onFault(fault);
-                });
+                },
+                () -> answer.accept(new Result.Refused<>(refusal("the replica has stopped" + PERHAPS_GIVEN_UP))));
     }
 
     private Refusal interruptedBy(StorageException fault) {
-        String why = fault.getMessage() + "; the damaged records may have been given up already";
+        String why = fault.getMessage() + PERHAPS_GIVEN_UP;
         return canPass(fault)
                 ? refusal(why).retryAfter(LONGEST_PAUSE_MILLIS)
                 : PartitionRefusals.replicaFailed(name, why);

@@ -22,15 +22,27 @@ final class StoreTasks {
 
     /** Like {@link GuardedLoop#offload}, but drops the outcome if it arrives after {@link #stop}. */
     <T> void run(Supplier<T> work, Consumer<T> onDone, Consumer<StorageException> onFailed) {
-        underWay++;
-        loop.offload(backgroundExecutor, work, result -> finish(result, onDone), fault -> finish(fault, onFailed));
+        run(work, onDone, onFailed, () -> {});
     }
 
-    private <T> void finish(T outcome, Consumer<T> receiver) {
+    /** @param onDropped runs if the outcome is dropped, for work whose caller waits for an answer */
+    <T> void run(Supplier<T> work, Consumer<T> onDone, Consumer<StorageException> onFailed, Runnable onDropped) {
+        underWay++;
+        loop.offload(
+                backgroundExecutor,
+                work,
+                result -> finish(result, onDone, onDropped),
+                fault -> finish(fault, onFailed, onDropped));
+    }
+
+    private <T> void finish(T outcome, Consumer<T> receiver, Runnable onDropped) {
         underWay--;
         if (!stopped) {
             receiver.accept(outcome);
-        } else if (underWay == 0) {
+            return;
+        }
+        onDropped.run();
+        if (underWay == 0) {
             onStopped.run();
         }
     }

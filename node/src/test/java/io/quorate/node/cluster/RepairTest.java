@@ -492,6 +492,20 @@ class RepairTest {
     }
 
     @Test
+    @DisplayName("the operator is told if the replica stops while a loss is accepted")
+    void stopsWhileLossIsAccepted() {
+        List<VirtualNode> nodes = damageOnSurvivors();
+        List<Result<LostRecords>> answers = new ArrayList<>();
+        nodes.get(0).api().acceptLoss(orders, Set.of(nodes.get(2).id().value()), answers::add);
+
+        nodes.get(0).runtime().stop(() -> {});
+        cluster.run(1_000);
+
+        assertEquals(1, answers.size());
+        assertTrue(refusalOf(answers.get(0)).message().contains("may have been given up"), answers.toString());
+    }
+
+    @Test
     @DisplayName("a loss is refused while the disk is full, and accepted when there is room")
     void diskFullWhileLossIsAccepted() {
         List<VirtualNode> nodes = damageOnSurvivors();
