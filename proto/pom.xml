@@ -33,6 +33,23 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-stub</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.github.luben</groupId>
+      <artifactId>zstd-jni</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>at.yawk.lz4</groupId>
+      <artifactId>lz4-java</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.xerial.snappy</groupId>
+      <artifactId>snappy-java</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -71,13 +88,17 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>proto is the wire contract: protobuf and gRPC only</message>
+                  <message>proto is the wire contract: protobuf, gRPC and the codecs only</message>
                   <excludes>
                     <exclude>io.quorate:*</exclude>
                     <exclude>org.slf4j:*</exclude>
                     <exclude>ch.qos.logback:*</exclude>
                     <exclude>io.grpc:grpc-netty*</exclude>
                   </excludes>
+                  <includes>
+                    <!-- Kafka's client needs it in the tests of the layout. -->
+                    <include>org.slf4j:slf4j-api:*:jar:test</include>
+                  </includes>
                 </bannedDependencies>
               </rules>
             </configuration>

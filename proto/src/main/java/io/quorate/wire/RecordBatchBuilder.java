@@ -6,6 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,17 +16,44 @@ import org.jspecify.annotations.Nullable;
 public final class RecordBatchBuilder {
     private static final byte[][] NO_NAMES = {};
 
+    private final int version;
+    private final BatchCompressor compressor;
+
     private byte[] array;
-    private int size = BatchHeader.BYTES;
+    private int size;
     private int count;
     private long baseTimestamp;
     private long maxTimestamp;
+
+    /** The codec of the records in the array; null as long as records may be added. */
+    private @Nullable Compression compression;
+
     private boolean built;
 
-    /** @param expectedBytes the estimated size of the batch; it may grow beyond that */
+    /**
+     * Starts a batch of version 1.
+     *
+     * @param expectedBytes the estimated size of the batch; it may grow beyond that
+     */
     public RecordBatchBuilder(int expectedBytes) {
-        int capacity = Math.max(expectedBytes, BatchHeader.BYTES + RecordBatch.MIN_RECORD_BYTES);
+        this(BatchHeader.VERSION, expectedBytes, BatchCompressor.NONE);
+    }
+
+    private RecordBatchBuilder(int version, int expectedBytes, BatchCompressor compressor) {
+        this.version = version;
+        this.compressor = compressor;
+        size = BatchHeader.bytesOf(version);
+        int capacity = Math.max(expectedBytes, RecordBatch.MIN_BYTES);
         array = new byte[Math.min(capacity, RecordBatch.MAX_BYTES)];
+    }
+
+    /**
+     * Starts a batch of version 2.
+     *
+     * @param expectedBytes the estimated size of the batch before compression; it may grow beyond that
+     */
+    public static RecordBatchBuilder version2(int expectedBytes, BatchCompressor compressor) {
+        return new RecordBatchBuilder(BatchHeader.VERSION_2, expectedBytes, compressor);
     }
 
     /**
@@ -35,6 +63,7 @@ public final class RecordBatchBuilder {
      */
     public static long maxRecordBytes(int keyLength, int valueLength, List<RecordHeader> headers) {
         // Length of the body, attributes, timestamp, key length, value length, number of headers.
+        // No length takes more than 4 bytes. That leaves room for the offset delta and longer header of version 2.
         long bytes = 5 + 1 + 10 + 5 + Math.max(0, keyLength) + 5 + (long) valueLength + 5;
         for (int i = 0; i < headers.size(); i++) {
             RecordHeader header = headers.get(i);
@@ -43,14 +72,29 @@ public final class RecordBatchBuilder {
         return bytes;
     }
 
-    /** Bytes of a batch that holds this record alone. */
+    /** Bytes of a batch of version 1 that holds this record alone. */
     public static long batchBytes(byte @Nullable [] key, byte[] value, List<RecordHeader> headers) {
-        long body = bodyBytes(0, key, value, headers, encodeNames(headers));
-        return BatchHeader.BYTES + Varint.sizeOf(body) + body;
+        return batchBytes(BatchHeader.VERSION, key, value, headers);
+    }
+
+    /** Bytes of an uncompressed batch of this version that holds this record alone. */
+    public static long batchBytes(
+            int version, byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers) {
+        RecordBatchBuilder empty = new RecordBatchBuilder(version, 0, BatchCompressor.NONE);
+        return empty.size + empty.withLength(empty.bodyBytes(0, key, value, headers, encodeNames(headers)));
+    }
+
+    /** Adds a copy of the record at which the cursor is. See {@link #append(long, byte[], byte[], List)}. */
+    public void append(RecordCursor record) {
+        append(
+                record.timestamp(),
+                record.hasKey() ? record.key() : null,
+                record.hasValue() ? record.value() : null,
+                record.headers());
     }
 
     /** As {@link #append(long, byte[], byte[], List)}, without headers. */
-    public void append(long timestamp, byte @Nullable [] key, byte[] value) {
+    public void append(long timestamp, byte @Nullable [] key, byte @Nullable [] value) {
         append(timestamp, key, value, List.of());
     }
 
@@ -59,12 +103,16 @@ public final class RecordBatchBuilder {
      *
      * @param timestamp ms since 1970, 0 or more
      * @param key       null: no key
+     * @param value     may be null only in version 2
      * @throws IllegalArgumentException if the batch would exceed {@link RecordBatch#MAX_BYTES}, there are more than
      *     {@link RecordBatch#MAX_HEADERS} headers, or the timestamp is negative; the batch stays unchanged
      */
-    public void append(long timestamp, byte @Nullable [] key, byte[] value, List<RecordHeader> headers) {
-        if (built) {
+    public void append(long timestamp, byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers) {
+        if (compression != null) {
             throw new IllegalStateException("the batch has been built");
+        }
+        if (value == null && version == BatchHeader.VERSION) {
+            throw new IllegalArgumentException("a null value needs a batch of version 2");
         }
         if (timestamp < 0) {
             throw new IllegalArgumentException("timestamp " + timestamp + " is negative");
@@ -76,27 +124,24 @@ public final class RecordBatchBuilder {
         long zigzag = count == 0 ? 0 : Varint.zigzag(timestamp - baseTimestamp);
         byte[][] names = encodeNames(headers);
         long body = bodyBytes(zigzag, key, value, headers, names);
-        long total = size + body + Varint.sizeOf(body);
+        long total = size + withLength(body);
         if (total > RecordBatch.MAX_BYTES) {
             throw new IllegalArgumentException(
                     "batch would have " + total + " bytes, " + RecordBatch.MAX_BYTES + " are allowed");
         }
         ensureCapacity((int) total);
-        int at = Varint.write(array, size, body);
+        int at = Varint.write(array, size, stored(body));
         array[at++] = 0;
         at = Varint.write(array, at, zigzag);
-        if (key == null) {
-            array[at++] = 0;
-        } else {
-            at = Varint.write(array, at, key.length + 1L);
-            at = copy(key, at);
+        if (version == BatchHeader.VERSION_2) {
+            at = Varint.write(array, at, stored(count));
         }
-        at = copy(value, Varint.write(array, at, value.length));
-        at = Varint.write(array, at, headers.size());
+        at = copy(key, Varint.write(array, at, storedKeyLength(key)));
+        at = writeWithLength(value, at);
+        at = Varint.write(array, at, stored(names.length));
         for (int i = 0; i < names.length; i++) {
-            byte[] headerValue = headers.get(i).value();
-            at = copy(names[i], Varint.write(array, at, names[i].length));
-            at = copy(headerValue, Varint.write(array, at, headerValue.length));
+            at = writeWithLength(names[i], at);
+            at = writeWithLength(headers.get(i).value(), at);
         }
         size = at;
         baseTimestamp = count == 0 ? timestamp : baseTimestamp;
@@ -104,7 +149,28 @@ public final class RecordBatchBuilder {
         count++;
     }
 
-    /** Bytes of the batch so far, header included. */
+    /**
+     * Ends the records and compresses them, if the compressor finds that it pays. Building does this too; an earlier
+     * call lets another thread do the work. A second call does nothing.
+     */
+    public void compress() {
+        if (compression != null) {
+            return;
+        }
+        byte[] smaller = compressor.compress(array, size);
+        compression = smaller == null ? Compression.NONE : compressor.compression();
+        if (smaller != null) {
+            array = smaller;
+            size = smaller.length;
+        }
+    }
+
+    /** {@link BatchHeader#VERSION} or {@link BatchHeader#VERSION_2}. */
+    public int version() {
+        return version;
+    }
+
+    /** Bytes of the batch so far, header included. Compression can only lower this number. */
     public int sizeBytes() {
         return size;
     }
@@ -124,6 +190,7 @@ public final class RecordBatchBuilder {
      * @param producerId   0: not idempotent
      * @param baseSequence the producer's number of the first record
      * @return an array that holds exactly the batch
+     * @throws IllegalArgumentException if the version cannot hold the numbers: see {@link BatchHeader#fitsVersion2}
      */
     public byte[] build(long producerId, int producerEpoch, long baseSequence) {
         close(producerId, producerEpoch, baseSequence);
@@ -158,8 +225,24 @@ public final class RecordBatchBuilder {
         if (producerEpoch < 0 || baseSequence < 0 || baseSequence > Long.MAX_VALUE - count) {
             throw new IllegalArgumentException("epoch " + producerEpoch + ", base sequence " + baseSequence);
         }
+        if (version == BatchHeader.VERSION_2 && !BatchHeader.fitsVersion2(producerId, producerEpoch, baseSequence)) {
+            throw new IllegalArgumentException(
+                    "producer id " + Long.toUnsignedString(producerId) + ", epoch " + producerEpoch + " and sequence "
+                            + baseSequence + " do not fit into the 63, 15 and 31 bits of version 2; use version 1");
+        }
+        compress();
         built = true;
-        new BatchHeader(size, 0, count, producerId, producerEpoch, baseSequence, baseTimestamp, maxTimestamp)
+        int codec = Objects.requireNonNull(compression).id;
+        new BatchHeader(
+                        size,
+                        codec,
+                        count,
+                        producerId,
+                        producerEpoch,
+                        baseSequence,
+                        baseTimestamp,
+                        maxTimestamp,
+                        version)
                 .write(array);
     }
 
@@ -174,20 +257,45 @@ public final class RecordBatchBuilder {
         return names;
     }
 
-    private static long bodyBytes(
-            long zigzag, byte @Nullable [] key, byte[] value, List<RecordHeader> headers, byte[][] names) {
+    private long bodyBytes(
+            long zigzag, byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers, byte[][] names) {
         long bytes = 1L + Varint.sizeOf(zigzag);
-        bytes += key == null ? 1 : Varint.sizeOf(key.length + 1L) + (long) key.length;
-        bytes += Varint.sizeOf(value.length) + (long) value.length;
-        bytes += Varint.sizeOf(names.length);
+        bytes += version == BatchHeader.VERSION_2 ? Varint.sizeOf(stored(count)) : 0;
+        bytes += Varint.sizeOf(storedKeyLength(key)) + Math.max(0, lengthOf(key));
+        bytes += withLength(lengthOf(value));
+        bytes += Varint.sizeOf(stored(names.length));
         for (int i = 0; i < names.length; i++) {
-            int length = headers.get(i).value().length;
-            bytes += Varint.sizeOf(names[i].length) + (long) names[i].length + Varint.sizeOf(length) + length;
+            bytes += withLength(names[i].length) + withLength(headers.get(i).value().length);
         }
         return bytes;
     }
 
-    private int copy(byte[] source, int at) {
+    /** The varint that stands for a length or a count in this version. */
+    private long stored(long number) {
+        return version == BatchHeader.VERSION_2 ? Varint.zigzag(number) : number;
+    }
+
+    private long storedKeyLength(byte @Nullable [] key) {
+        return version == BatchHeader.VERSION_2 ? stored(lengthOf(key)) : lengthOf(key) + 1;
+    }
+
+    private static long lengthOf(byte @Nullable [] bytes) {
+        return bytes == null ? Version2Header.ABSENT : bytes.length;
+    }
+
+    /** The size of a field of this length, together with the varint in front of it. */
+    private long withLength(long length) {
+        return Varint.sizeOf(stored(length)) + Math.max(0, length);
+    }
+
+    private int writeWithLength(byte @Nullable [] source, int at) {
+        return copy(source, Varint.write(array, at, stored(lengthOf(source))));
+    }
+
+    private int copy(byte @Nullable [] source, int at) {
+        if (source == null) {
+            return at;
+        }
         System.arraycopy(source, 0, array, at, source.length);
         return at + source.length;
     }

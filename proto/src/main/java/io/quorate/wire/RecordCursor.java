@@ -16,6 +16,7 @@ public final class RecordCursor {
     private final byte[] array;
     private final int end;
     private final BatchHeader header;
+    private final boolean version2;
 
     private int index = -1;
     private int position;
@@ -34,6 +35,7 @@ public final class RecordCursor {
         this.position = position;
         this.end = end;
         this.header = header;
+        this.version2 = header.version() == BatchHeader.VERSION_2;
     }
 
     /**
@@ -56,6 +58,10 @@ public final class RecordCursor {
         limit = position + bodyLength;
         readAttributes();
         readTimestamp();
+        if (version2) {
+            // No server has checked this number, so it must not decide the offset.
+            readVarint("offset delta", Varint.MAX_BYTES);
+        }
         readKeyAndValue();
         skipHeaders();
         if (position != limit) {
@@ -69,7 +75,7 @@ public final class RecordCursor {
         return index;
     }
 
-    /** Timestamp of the current record, in ms since 1970. */
+    /** Timestamp of the current record, in ms since 1970; 0 if it has none. */
     public long timestamp() {
         return timestamp;
     }
@@ -83,17 +89,25 @@ public final class RecordCursor {
         return hasKey() ? Arrays.copyOfRange(array, keyAt, keyAt + keyLength) : new byte[0];
     }
 
-    /** A copy of the current record's value. */
+    /** False if the current record's value is null. */
+    public boolean hasValue() {
+        return valueLength >= 0;
+    }
+
+    /** A copy of the current record's value; empty if it is null. */
     public byte[] value() {
-        return Arrays.copyOfRange(array, valueAt, valueAt + valueLength);
+        return Arrays.copyOfRange(array, valueAt, valueAt + valueLength());
     }
 
     /** Length of the current record's value in bytes. */
     public int valueLength() {
-        return valueLength;
+        return Math.max(0, valueLength);
     }
 
-    /** Copies of the current record's headers. Names that are not UTF-8 have replacement characters. */
+    /**
+     * Copies of the current record's headers. Names that are not UTF-8 have replacement characters. A null value is
+     * empty.
+     */
     public List<RecordHeader> headers() {
         if (headerCount == 0) {
             return List.of();
@@ -102,11 +116,11 @@ public final class RecordCursor {
         int at = headersAt;
         for (int i = 0; i < headerCount; i++) {
             int length = lengthAt(at);
-            at += Varint.sizeOf(length);
+            at = afterVarint(at);
             String name = new String(array, at, length, StandardCharsets.UTF_8);
             at += length;
             length = lengthAt(at);
-            at += Varint.sizeOf(length);
+            at = afterVarint(at);
             headers.add(new RecordHeader(name, Arrays.copyOfRange(array, at, at + length)));
             at += length;
         }
@@ -119,58 +133,69 @@ public final class RecordCursor {
         }
         byte attributes = array[position++];
         if (attributes != 0) {
-            throw invalid("its attributes " + (attributes & 0xff) + " are not known in version 1");
+            throw invalid("its attributes " + (attributes & 0xff) + " are not known");
         }
     }
 
     private void readTimestamp() throws InvalidBatchException {
         long delta = Varint.unzigzag(readVarint("timestamp", 10));
         timestamp = header.baseTimestamp() + delta;
-        // Base and result are not negative, so a wrapped sum is either negative or on the wrong side of the base.
-        boolean wrapped = delta > 0 && timestamp < header.baseTimestamp();
-        if (timestamp < 0 || wrapped || timestamp > header.maxTimestamp()) {
+        if (version2 && timestamp == Version2Header.ABSENT) {
+            timestamp = 0;
+        }
+        boolean wrapped = (delta < 0) != (header.baseTimestamp() + delta < header.baseTimestamp());
+        // Kafka's broker corrects the latest timestamp of a batch, so its clients need not get it right.
+        if (timestamp < 0 || wrapped || (!version2 && timestamp > header.maxTimestamp())) {
             throw invalid("its timestamp is not between 0 and the batch's latest");
         }
     }
 
     private void readKeyAndValue() throws InvalidBatchException {
-        long keyField = readVarint("key", Varint.MAX_BYTES);
-        if (keyField > (long) limit - position + 1) {
-            throw invalid("its key has " + (keyField - 1) + " bytes, " + (limit - position) + " are left");
-        }
-        keyLength = (int) keyField - 1;
+        keyLength = checkLength("key", readNumber("key") - (version2 ? 0 : 1), Version2Header.ABSENT);
         keyAt = position;
-        position += Math.max(0, keyLength);
-        valueLength = readLength("value");
+        skip(keyLength);
+        valueLength = readValueLength("value");
         valueAt = position;
-        position += valueLength;
+        skip(valueLength);
     }
 
     private void skipHeaders() throws InvalidBatchException {
-        long count = readVarint("header count", Varint.MAX_BYTES);
-        if (count > RecordBatch.MAX_HEADERS) {
+        long count = readNumber("header count");
+        if (count < 0 || count > RecordBatch.MAX_HEADERS) {
             throw invalid("it has " + count + " headers, " + RecordBatch.MAX_HEADERS + " are allowed");
         }
         headerCount = (int) count;
         headersAt = position;
         for (int i = 0; i < headerCount; i++) {
-            skip("header name");
-            skip("header value");
+            skip(readLength("header name"));
+            skip(readValueLength("header value"));
         }
     }
 
-    private void skip(String what) throws InvalidBatchException {
-        int length = readLength(what);
-        position += length;
+    private void skip(int length) {
+        position += Math.max(0, length);
     }
 
-    /** Reads a length and checks that this many bytes are left before the limit. */
     private int readLength(String what) throws InvalidBatchException {
-        long length = readVarint(what, Varint.MAX_BYTES);
-        if (length > limit - position) {
+        return checkLength(what, readNumber(what), 0);
+    }
+
+    /** Returns -1 for null, which the unsigned numbers of version 1 cannot express. */
+    private int readValueLength(String what) throws InvalidBatchException {
+        return checkLength(what, readNumber(what), Version2Header.ABSENT);
+    }
+
+    /** Checks that this many bytes are left before the limit. */
+    private int checkLength(String what, long length, int least) throws InvalidBatchException {
+        if (length < least || length > limit - position) {
             throw invalid("its " + what + " has " + length + " bytes, " + (limit - position) + " are left");
         }
         return (int) length;
+    }
+
+    private long readNumber(String what) throws InvalidBatchException {
+        long stored = readVarint(what, Varint.MAX_BYTES);
+        return version2 ? Varint.unzigzag(stored) : stored;
     }
 
     /** Only the shortest encoding of a value is valid, so that the same batch always has the same bytes. */
@@ -201,10 +226,18 @@ public final class RecordCursor {
         for (int i = at; ; i++) {
             value |= (array[i] & 0x7f) << shift;
             if (array[i] >= 0) {
-                return value;
+                return version2 ? (int) Math.max(0, Varint.unzigzag(value)) : value;
             }
             shift += 7;
         }
+    }
+
+    private int afterVarint(int at) {
+        int last = at;
+        while (array[last] < 0) {
+            last++;
+        }
+        return last + 1;
     }
 
     private InvalidBatchException invalid(String problem) {

@@ -2,11 +2,9 @@
 package io.quorate.wire;
 
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 
 /** A fuzz target that parses each input twice: unchanged, and with a corrected checksum. */
 public final class RecordBatchFuzzer {
-    private static final int CHECKSUM_AT = 8;
 
     private RecordBatchFuzzer() {}
 
@@ -19,9 +17,7 @@ public final class RecordBatchFuzzer {
     }
 
     private static byte[] seal(byte[] batch) {
-        CRC32C crc = new CRC32C();
-        crc.update(batch, CHECKSUM_AT + 4, batch.length - CHECKSUM_AT - 4);
-        ByteBuffer.wrap(batch).putInt(CHECKSUM_AT, (int) crc.getValue());
+        BatchChecksum.write(ByteBuffer.wrap(batch), batch[4] == BatchHeader.VERSION_2 ? 17 : 8);
         return batch;
     }
 
@@ -38,6 +34,13 @@ public final class RecordBatchFuzzer {
             }
             if (records != found.header().recordCount()) {
                 throw new AssertionError(records + " records, not what the header says");
+            }
+            Version1Pieces pieces = new Version1Pieces(found, 0, 1 << 10);
+            for (Version1Pieces.Piece piece = pieces.next(); piece != null; piece = pieces.next()) {
+                records -= piece.recordCount();
+            }
+            if (records != 0) {
+                throw new AssertionError(records + " records are missing in version 1");
             }
         } catch (InvalidBatchException refused) {
             return;

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.wire;
+
+import com.google.protobuf.ByteString;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rewrites a batch for a reader that knows only version 1. A compressed batch may grow beyond the largest message that
+ * the reader accepts, so the result comes in pieces. Each piece is a batch of its own. Not thread-safe.
+ *
+ * <p>Version 1 has no null value. Such a record gets an empty value and, if it has room for one more header, the header
+ * {@link #NULL_HEADER}.
+ */
+public final class Version1Pieces {
+    /** Marks a record whose value is null in the log. */
+    public static final String NULL_HEADER = "quorate.null";
+
+    /**
+     * A batch of version 1.
+     *
+     * @param firstIndex place of its first record in the original batch, from 0
+     */
+    public record Piece(int firstIndex, int recordCount, ByteString bytes) {}
+
+    private final BatchHeader header;
+    private final RecordCursor cursor;
+    private final int fromIndex;
+    private final int maxBytes;
+    private final int expectedBytes;
+
+    /** Whether the cursor is at a record that did not fit into the previous piece. */
+    private boolean leftOver;
+
+    /**
+     * @param fromIndex the records before this one are left out
+     * @param maxBytes size limit of a piece; only a piece with a single record can be larger
+     */
+    public Version1Pieces(RecordBatch batch, int fromIndex, int maxBytes) {
+        this.header = batch.header();
+        this.cursor = batch.cursor();
+        this.fromIndex = fromIndex;
+        this.maxBytes = Math.min(maxBytes, RecordBatch.MAX_BYTES);
+        this.expectedBytes = Math.min(maxBytes, batch.uncompressedBytes());
+    }
+
+    /**
+     * Returns the next piece, or null after the last one.
+     *
+     * @throws InvalidBatchException if a record is malformed
+     */
+    public @Nullable Piece next() throws InvalidBatchException {
+        if (!leftOver && !nextRecord()) {
+            return null;
+        }
+        int firstIndex = cursor.index();
+        RecordBatchBuilder piece = new RecordBatchBuilder(expectedBytes);
+        do {
+            leftOver = !addIfRoom(piece);
+        } while (!leftOver && nextRecord());
+        long sequence = header.producerId() == 0 ? 0 : header.baseSequence() + firstIndex;
+        return new Piece(
+                firstIndex,
+                piece.recordCount(),
+                piece.buildView(header.producerId(), header.producerEpoch(), sequence));
+    }
+
+    private boolean nextRecord() throws InvalidBatchException {
+        while (cursor.next()) {
+            if (cursor.index() >= fromIndex) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean addIfRoom(RecordBatchBuilder piece) {
+        byte[] key = cursor.hasKey() ? cursor.key() : null;
+        List<RecordHeader> headers = cursor.headers();
+        if (!cursor.hasValue() && headers.size() < RecordBatch.MAX_HEADERS) {
+            headers = new ArrayList<>(headers);
+            headers.add(new RecordHeader(NULL_HEADER, new byte[0]));
+        }
+        long most = RecordBatchBuilder.maxRecordBytes(key == null ? -1 : key.length, cursor.valueLength(), headers);
+        if (piece.recordCount() > 0 && piece.sizeBytes() + most > maxBytes) {
+            return false;
+        }
+        piece.append(cursor.timestamp(), key, cursor.value(), headers);
+        return true;
+    }
+}
