@@ -13,6 +13,7 @@ import io.quorate.node.seam.Clock;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
+import io.quorate.wire.RecordBatch;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -67,13 +68,17 @@ final class ObservedRequests {
         }
 
         @Override
-        public void append(Payload batch, OptionalLong triedSince, AppendListener listener) {
+        public void append(
+                Payload batch, OptionalLong triedSince, OptionalLong expectedNextOffset, AppendListener listener) {
             // The header is not verified yet. The count is used only if the batch is accepted, and then it is correct.
-            int records = batch.size() < BatchHeader.BYTES
+            int records = batch.size() < RecordBatch.MIN_BYTES
                     ? 0
                     : BatchHeader.read(batch.array(), batch.arrayOffset()).recordCount();
             target.append(
-                    batch, triedSince, new ObservedAppend(groupId, records, batch.size(), clock.nanoTime(), listener));
+                    batch,
+                    triedSince,
+                    expectedNextOffset,
+                    new ObservedAppend(groupId, records, batch.size(), clock.nanoTime(), listener));
         }
     }
 
@@ -112,6 +117,16 @@ final class ObservedRequests {
         private ObservedSink(long groupId, ReadSink sink) {
             this.groupId = groupId;
             this.sink = sink;
+        }
+
+        @Override
+        public void onBegin(long startOffset, long endOffset) {
+            sink.onBegin(startOffset, endOffset);
+        }
+
+        @Override
+        public long maxChunkBytes() {
+            return sink.maxChunkBytes();
         }
 
         @Override

@@ -15,9 +15,14 @@ public interface AppendTarget {
     /** Whether this node still leads in that generation. */
     boolean isLed();
 
-    /** Appends a batch that is sent for the first time. See {@link #append(Payload, OptionalLong, AppendListener)}. */
+    /** Appends a batch that is sent for the first time, without a condition. */
     default void append(Payload batch, AppendListener listener) {
         append(batch, OptionalLong.empty(), listener);
+    }
+
+    /** Appends a batch without a condition. */
+    default void append(Payload batch, OptionalLong triedSince, AppendListener listener) {
+        append(batch, triedSince, OptionalLong.empty(), listener);
     }
 
     /**
@@ -25,6 +30,8 @@ public interface AppendTarget {
      * LEADERSHIP_LOST or NOT_LEADER. The listeners of one target are called in the order of their appends.
      *
      * @param triedSince for a retry: {@link #nextOffset} of the target that got the batch first, or a lower offset
+     * @param expectedNextOffset the offset that the first record must get. If the log ends elsewhere, the batch is
+     *     refused as OFFSET_CONFLICT and uses no sequence. A retry of a batch that is at this offset is a duplicate.
      */
-    void append(Payload batch, OptionalLong triedSince, AppendListener listener);
+    void append(Payload batch, OptionalLong triedSince, OptionalLong expectedNextOffset, AppendListener listener);
 }

@@ -4,6 +4,7 @@ package io.quorate.node.partition;
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.replica.InflightBudget;
+import io.quorate.node.replica.ReadBarrier;
 import io.quorate.raft.log.EntryId;
 import io.quorate.wire.BatchHeader;
 import java.util.ArrayDeque;
@@ -32,6 +33,9 @@ final class AppendQueue {
     /** The bytes that a waiting duplicate or refusal takes from the budget. */
     private static final int OVERHEAD_BYTES = 64;
 
+    /** The same for a conflict, which also holds two messages and a place at the read barrier. */
+    private static final int CONFLICT_BYTES = 1 << 10;
+
     /** One append session. Its appends are answered in order. */
     static final class Sender {
         private int unanswered;
@@ -47,8 +51,13 @@ final class AppendQueue {
 
         final long baseOffset;
         final boolean duplicate;
-        /** The answer, even if the leadership is lost; null unless the append is refused. */
-        final @Nullable Refusal refusal;
+        /** Null unless the append is refused. */
+        @Nullable
+        Refusal refusal;
+        /** Whether the refusal rests on this leader's log, and so is void if the leadership is lost. */
+        boolean conflict;
+        /** True while a conflict waits for a majority to confirm the leadership. */
+        boolean unconfirmed;
         /** The header of the proposed batch; null for a duplicate or a refusal. */
         final @Nullable BatchHeader proposed;
 
@@ -83,6 +92,11 @@ final class AppendQueue {
     /** Proposals of idempotent producers that are not applied yet, oldest first. */
     private final Map<Long, ArrayDeque<Waiting>> proposals = new LinkedHashMap<>();
 
+    /** The arguments of the last {@link #completeUpTo}. */
+    private long appliedIndex;
+
+    private long ledGeneration;
+
     AppendQueue(ProducerTable applied, InflightBudget budget) {
         this.applied = applied;
         this.budget = budget;
@@ -90,6 +104,21 @@ final class AppendQueue {
 
     boolean isEmpty() {
         return waiting.isEmpty();
+    }
+
+    /** Returns the header with its full sequence, as the other methods need it. */
+    BatchHeader widen(BatchHeader header) {
+        return header.widenedNear(nextSequence(header));
+    }
+
+    /** The sequence that follows the applied and proposed batches of this batch's producer and epoch. */
+    long nextSequence(BatchHeader header) {
+        ArrayDeque<Waiting> underWay = proposals.get(header.producerId());
+        if (underWay == null) {
+            return applied.nextSequence(header.producerId(), header.producerEpoch());
+        }
+        BatchHeader last = underWay.getLast().header();
+        return last.producerEpoch() == header.producerEpoch() ? last.baseSequence() + last.recordCount() : 0;
     }
 
     /**
@@ -164,8 +193,43 @@ final class AppendQueue {
         }
     }
 
+    /**
+     * Adds a conflict with the end of this leader's log. It is answered only when it is known to be true:
+     *
+     * <ol>
+     *   <li>All earlier proposals are applied. Otherwise the records that it conflicts with may still be lost.
+     *   <li>A majority has confirmed the leadership. Otherwise another leader may have a longer log.
+     * </ol>
+     *
+     * @param otherwise the answer if the leadership cannot be confirmed
+     * @return the reader that the caller must give to the read barrier
+     */
+    ReadBarrier.Reader addConflict(Sender sender, AppendListener listener, Refusal conflict, Refusal otherwise) {
+        Waiting append = new Waiting(sender, listener, CONFLICT_BYTES, lastIndex(), 0, false, conflict, null);
+        append.conflict = true;
+        append.unconfirmed = true;
+        add(append);
+        return new ReadBarrier.Reader() {
+            @Override
+            public void onSafe() {
+                settle(append, conflict);
+            }
+
+            @Override
+            public void onUnsafe() {
+                settle(append, otherwise);
+            }
+        };
+    }
+
+    private void settle(Waiting conflict, Refusal answer) {
+        conflict.refusal = answer;
+        conflict.unconfirmed = false;
+        completeUpTo(appliedIndex, ledGeneration);
+    }
+
     private long lastIndex() {
-        return waiting.getLast().index;
+        return waiting.isEmpty() ? 0 : waiting.getLast().index;
     }
 
     private void add(Waiting append) {
@@ -176,7 +240,9 @@ final class AppendQueue {
 
     /** Answers the appends that waited for entries up to {@code index}, which are now applied. */
     void completeUpTo(long index, long generation) {
-        while (!waiting.isEmpty() && waiting.peek().index <= index) {
+        appliedIndex = index;
+        ledGeneration = generation;
+        while (!waiting.isEmpty() && waiting.peek().index <= index && !waiting.peek().unconfirmed) {
             Waiting append = poll();
             Refusal refusal = append.refusal;
             if (refusal != null) {
@@ -191,7 +257,7 @@ final class AppendQueue {
     void abandon(Refusal leadershipLost) {
         while (!waiting.isEmpty()) {
             Waiting append = poll();
-            Refusal refusal = append.refusal != null ? append.refusal : leadershipLost;
+            Refusal refusal = append.refusal != null && !append.conflict ? append.refusal : leadershipLost;
             tell(append.listener, l -> l.onRefused(refusal));
         }
     }

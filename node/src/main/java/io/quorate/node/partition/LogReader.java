@@ -137,6 +137,7 @@ final class LogReader implements ReadSession {
         // The client may have cancelled the read while it waited.
         if (state == State.NEW) {
             state = State.READING;
+            tell(() -> sink.onBegin(startOffset, endOffset));
         }
         return Optional.empty();
     }
@@ -187,7 +188,8 @@ final class LogReader implements ReadSession {
     }
 
     private int chunkBytes() {
-        return (int) Math.max(FIRST_CHUNK_BYTES, Math.min(takenBytes / GROWTH_PART, CHUNK_BYTES));
+        long grown = Math.max(FIRST_CHUNK_BYTES, Math.min(takenBytes / GROWTH_PART, CHUNK_BYTES));
+        return (int) Math.min(grown, sink.maxChunkBytes());
     }
 
     /**

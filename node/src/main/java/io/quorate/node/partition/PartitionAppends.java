@@ -6,6 +6,8 @@ import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.disk.DiskSpace;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.feature.Features;
 import io.quorate.node.group.GroupName;
 import io.quorate.node.group.MemberId;
 import io.quorate.node.replica.InflightBudget;
@@ -32,6 +34,7 @@ final class PartitionAppends {
     private final ClusterClock time;
     private final DiskSpace space;
     private final InflightBudget budget;
+    private final Features features;
     private final PartitionReplica partition;
     private final GroupName name;
     private final Replica replica;
@@ -51,12 +54,14 @@ final class PartitionAppends {
             ClusterClock time,
             DiskSpace space,
             InflightBudget budget,
+            Features features,
             PartitionReplica partition,
             int maxBatchBytes) {
         this.loop = loop;
         this.time = time;
         this.space = space;
         this.budget = budget;
+        this.features = features;
         this.partition = partition;
         this.name = partition.name();
         this.replica = partition.replica();
@@ -126,10 +131,11 @@ final class PartitionAppends {
         }
 
         @Override
-        public void append(Payload batch, OptionalLong triedSince, AppendListener listener) {
+        public void append(
+                Payload batch, OptionalLong triedSince, OptionalLong expectedNextOffset, AppendListener listener) {
             // A bug in here must fail this replica, not the caller.
             replica.run(() -> {
-                Runnable decide = () -> decide(generation, sender, batch, triedSince, listener);
+                Runnable decide = () -> decide(generation, sender, batch, triedSince, expectedNextOffset, listener);
                 boolean early = isRecovering(generation) || isBetweenLeaders();
                 if (!early || !held.hold(batch.size(), decide)) {
                     decide.run();
@@ -156,6 +162,7 @@ final class PartitionAppends {
             AppendQueue.Sender sender,
             Payload batch,
             OptionalLong triedSince,
+            OptionalLong expectedNextOffset,
             AppendListener listener) {
         Optional<Refusal> refusal = whyNotAdmitted(generation, batch, triedSince);
         if (refusal.isPresent()) {
@@ -167,19 +174,45 @@ final class PartitionAppends {
         }
         BatchHeader header;
         try {
-            header = BatchHeader.verify(batch.array(), batch.arrayOffset(), batch.size());
+            header = verify(batch);
         } catch (InvalidBatchException invalid) {
             queue.addRefusal(sender, listener, PartitionRefusals.corrupt(invalid));
             return;
         }
         ProducerVerdict verdict = queue.check(header, triedSince);
+        // The log includes proposed entries. A batch that follows them is committed together with them, or never.
+        long endOffset = replica.core().nextOffset();
         if (verdict instanceof ProducerVerdict.New) {
-            propose(sender, batch, header, listener);
+            if (allows(expectedNextOffset, endOffset)) {
+                propose(sender, batch, header, listener);
+            } else {
+                refuseAsConflict(sender, listener, expectedNextOffset.getAsLong(), endOffset);
+            }
         } else if (verdict instanceof ProducerVerdict.Duplicate duplicate) {
-            queue.addDuplicate(sender, listener, header, duplicate.baseOffset(), generation);
+            // A conflict leaves its sequence free. So the batch in the log is this one only if it met this condition.
+            if (allows(expectedNextOffset, duplicate.baseOffset())) {
+                queue.addDuplicate(sender, listener, header, duplicate.baseOffset(), generation);
+            } else if (allows(expectedNextOffset, endOffset)) {
+                queue.addRefusal(sender, listener, PartitionRefusals.outOfSequence(header, queue.nextSequence(header)));
+            } else {
+                refuseAsConflict(sender, listener, expectedNextOffset.getAsLong(), endOffset);
+            }
         } else {
             queue.addRefusal(sender, listener, refusalFor(verdict, header));
         }
+    }
+
+    private BatchHeader verify(Payload batch) throws InvalidBatchException {
+        return queue.widen(BatchHeader.verify(batch.array(), batch.arrayOffset(), batch.size()));
+    }
+
+    private static boolean allows(OptionalLong expectedNextOffset, long baseOffset) {
+        return expectedNextOffset.isEmpty() || expectedNextOffset.getAsLong() == baseOffset;
+    }
+
+    private void refuseAsConflict(AppendQueue.Sender sender, AppendListener listener, long expected, long actual) {
+        Refusal conflict = PartitionRefusals.offsetConflict(name, expected, actual);
+        replica.awaitLinearizable(queue.addConflict(sender, listener, conflict, PartitionRefusals.readOvertaken(name)));
     }
 
     private Optional<Refusal> whyNotAdmitted(long generation, Payload batch, OptionalLong triedSince) {
@@ -208,8 +241,7 @@ final class PartitionAppends {
     /** A batch that was accepted under a higher size limit may be sent again. It must be answered as a duplicate. */
     private boolean isInLog(Payload batch, OptionalLong triedSince) {
         try {
-            BatchHeader header = BatchHeader.verify(batch.array(), batch.arrayOffset(), batch.size());
-            return queue.check(header, triedSince) instanceof ProducerVerdict.Duplicate;
+            return queue.check(verify(batch), triedSince) instanceof ProducerVerdict.Duplicate;
         } catch (InvalidBatchException invalid) {
             return false;
         }
@@ -242,6 +274,11 @@ final class PartitionAppends {
     }
 
     private void propose(AppendQueue.Sender sender, Payload batch, BatchHeader header, AppendListener listener) {
+        if (header.version() == BatchHeader.VERSION_2 && !features.isOn(Feature.RECORD_BATCH_2)) {
+            // Only a new batch gets here. A duplicate may come from a leader that learnt of the feature earlier.
+            queue.addRefusal(sender, listener, PartitionRefusals.version2NotEnabled());
+            return;
+        }
         ProposeResult result =
                 replica.propose(new Proposal(EntryType.RECORDS, header.recordCount(), time.millis(), batch));
         if (result instanceof ProposeResult.Admitted admitted) {

@@ -238,6 +238,22 @@ public final class PartitionRefusals {
                 .retryAfter(OVERLOADED_RETRY_MILLIS);
     }
 
+    static Refusal version2NotEnabled() {
+        return Refusal.of(
+                Reason.FEATURE_NOT_ENABLED,
+                "batches of version 2 are accepted once all nodes of the cluster know them; send version 1, or"
+                        + " finish the upgrade (see quorate status)");
+    }
+
+    static Refusal offsetConflict(GroupName group, long expected, long actual) {
+        return Refusal.of(
+                        Reason.OFFSET_CONFLICT,
+                        "the next offset of " + group.label() + " is " + actual + ", not the expected "
+                                + Long.toUnsignedString(expected)
+                                + "; nothing was appended; read up to there and decide again")
+                .with("next_offset", actual);
+    }
+
     static Refusal outOfSequence(BatchHeader header, long expected) {
         return Refusal.of(
                         Reason.OUT_OF_SEQUENCE,

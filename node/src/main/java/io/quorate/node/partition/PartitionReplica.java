@@ -79,8 +79,8 @@ public final class PartitionReplica implements ReplicaListener {
         ReplicaContext context = replica.context();
         this.space = context.disk().space();
         this.leaders = context.locator();
-        this.appends =
-                new PartitionAppends(context.loop(), context.time(), space, context.budget(), this, maxBatchBytes);
+        this.appends = new PartitionAppends(
+                context.loop(), context.time(), space, context.budget(), context.features(), this, maxBatchBytes);
         this.reads = new PartitionReads(
                 context.loop(),
                 context.readExecutor(),

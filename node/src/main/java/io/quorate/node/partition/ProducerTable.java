@@ -19,6 +19,9 @@ import java.util.Map;
  * oldest range, or the producer that appended least recently. A newer epoch starts again at sequence 0 and drops the
  * ranges of the older one.
  *
+ * <p>The table keeps sequences of 64 bits. It widens the 31 bits of a batch of version 2, so a batch is recognised in
+ * either version.
+ *
  * <p>Only a {@link View} is thread-safe. Taking one visits the producers but not their ranges (10,000 in 0.1 ms). A
  * producer that is in a view is copied before its next change.
  */
@@ -72,7 +75,7 @@ public final class ProducerTable {
         }
 
         long nextSequence() {
-            return end(size - 1);
+            return size == 0 ? 0 : end(size - 1);
         }
 
         void add(long firstSequence, int count, long baseOffset, int maxRanges) {
@@ -170,20 +173,26 @@ public final class ProducerTable {
         producers.clear();
     }
 
+    /** The sequence that follows the last batch of this producer and epoch; 0 if there is none. */
+    long nextSequence(long producerId, int epoch) {
+        Producer producer = producers.get(producerId);
+        return producer == null || producer.epoch != epoch ? 0 : producer.nextSequence();
+    }
+
     /** Tells whether a batch is new, a duplicate or out of sequence. Does not change the table. */
     public ProducerVerdict check(BatchHeader header) {
         if (header.producerId() == 0) {
             return ProducerVerdict.New.INSTANCE;
         }
         Producer producer = producers.get(header.producerId());
-        long first = header.baseSequence();
         if (producer == null) {
-            return first == 0 ? ProducerVerdict.New.INSTANCE : new ProducerVerdict.UnknownProducer();
+            return header.baseSequence() == 0 ? ProducerVerdict.New.INSTANCE : new ProducerVerdict.UnknownProducer();
         }
         if (header.producerEpoch() != producer.epoch) {
             return checkEpoch(header, producer.epoch);
         }
         long expected = producer.nextSequence();
+        long first = header.widenedNear(expected).baseSequence();
         if (first == expected) {
             return ProducerVerdict.New.INSTANCE;
         }
@@ -246,6 +255,7 @@ public final class ProducerTable {
             producer.size = 0;
         }
         producers.put(header.producerId(), producer);
-        producer.add(header.baseSequence(), header.recordCount(), baseOffset, maxRanges);
+        long first = header.widenedNear(producer.nextSequence()).baseSequence();
+        producer.add(first, header.recordCount(), baseOffset, maxRanges);
     }
 }

@@ -24,6 +24,7 @@ import io.quorate.node.repair.NodeRepairs;
 import io.quorate.node.repair.ScrubPace;
 import io.quorate.node.repair.ScrubSettings;
 import io.quorate.node.replica.InflightBudget;
+import io.quorate.node.replica.ReadTurns;
 import io.quorate.node.replica.ReplicaContext;
 import io.quorate.node.replica.SnapshotBudget;
 import io.quorate.node.replica.TailBudget;
@@ -38,6 +39,7 @@ import io.quorate.raft.RaftConfig;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.RecordBatchBuilder;
 import java.nio.file.Path;
 import java.util.List;
@@ -163,7 +165,7 @@ public final class LeaderChangeWarmup {
     }
 
     private static Payload batch() {
-        RecordBatchBuilder batch = new RecordBatchBuilder(MAX_BATCH_BYTES / 64);
+        RecordBatchBuilder batch = RecordBatchBuilder.version2(MAX_BATCH_BYTES / 64, BatchCompressor.NONE);
         batch.append(0, null, new byte[] {1});
         return Payload.wrap(batch.build(0, 0, 0));
     }
@@ -209,7 +211,9 @@ public final class LeaderChangeWarmup {
                     new TailBudget(Long.MAX_VALUE),
                     new SnapshotBudget(),
                     new NodeRepairs(new ScrubPace(loop.clock(), ScrubSettings.DEFAULT)),
-                    ReplicaObserver.NONE);
+                    ReplicaObserver.NONE,
+                    feature -> true,
+                    new ReadTurns(MAX_BATCH_BYTES));
             LogStore store = LogStore.inMemory(
                     disk,
                     nowhere.resolve(self.toString()),

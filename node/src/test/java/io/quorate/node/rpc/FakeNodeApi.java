@@ -83,7 +83,8 @@ final class FakeNodeApi implements NodeApi {
             }
 
             @Override
-            public void append(Payload batch, OptionalLong triedSince, AppendListener listener) {
+            public void append(
+                    Payload batch, OptionalLong triedSince, OptionalLong expectedNextOffset, AppendListener listener) {
                 appends.add(new Append(partition, batch, triedSince, listener));
             }
         });
