@@ -5,6 +5,7 @@ import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.HostAndPort;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * How a client finds its cluster, and how long it tries.
@@ -15,13 +16,15 @@ import java.util.List;
  * @param maxBackoff      longest pause between two retries
  * @param readBufferBytes memory for records that all readers together fetch ahead of their callers. A reader whose
  *                        caller waits always gets its next records. Each reader needs another 100 KB or so
+ * @param metrics         hears what the client does
  */
 public record ClientConfig(
         List<String> bootstrap,
         Duration requestTimeout,
         Duration initialBackoff,
         Duration maxBackoff,
-        long readBufferBytes) {
+        long readBufferBytes,
+        ClientMetrics metrics) {
     private static final long DEFAULT_READ_BUFFER_BYTES = 64 << 20;
 
     public ClientConfig {
@@ -31,6 +34,7 @@ public record ClientConfig(
         if (bootstrap.isEmpty()) {
             throw new IllegalArgumentException("no bootstrap address: at least one host:port is needed");
         }
+        Objects.requireNonNull(metrics, "metrics");
         requirePositive("requestTimeout", requestTimeout);
         requirePositive("initialBackoff", initialBackoff);
         requirePositive("maxBackoff", maxBackoff);
@@ -42,9 +46,9 @@ public record ClientConfig(
         maxBackoff = Durations.clamp(maxBackoff);
     }
 
-    /** With a read buffer of 64 MiB. */
+    /** With a read buffer of 64 MiB, and without metrics. */
     public ClientConfig(List<String> bootstrap, Duration requestTimeout, Duration initialBackoff, Duration maxBackoff) {
-        this(bootstrap, requestTimeout, initialBackoff, maxBackoff, DEFAULT_READ_BUFFER_BYTES);
+        this(bootstrap, requestTimeout, initialBackoff, maxBackoff, DEFAULT_READ_BUFFER_BYTES, ClientMetrics.NONE);
     }
 
     private static void requirePositive(String name, Duration value) {
@@ -75,8 +79,12 @@ public record ClientConfig(
         return new ClientConfig(bootstrap, Duration.ofSeconds(10), Duration.ofMillis(20), Duration.ofSeconds(1));
     }
 
+    public ClientConfig withBootstrap(List<String> addresses) {
+        return new ClientConfig(addresses, requestTimeout, initialBackoff, maxBackoff, readBufferBytes, metrics);
+    }
+
     public ClientConfig withRequestTimeout(Duration timeout) {
-        return new ClientConfig(bootstrap, timeout, initialBackoff, maxBackoff, readBufferBytes);
+        return new ClientConfig(bootstrap, timeout, initialBackoff, maxBackoff, readBufferBytes, metrics);
     }
 
     /**
@@ -84,10 +92,22 @@ public record ClientConfig(
      * @param max     longest pause
      */
     public ClientConfig withBackoff(Duration initial, Duration max) {
-        return new ClientConfig(bootstrap, requestTimeout, initial, max, readBufferBytes);
+        return new ClientConfig(bootstrap, requestTimeout, initial, max, readBufferBytes, metrics);
+    }
+
+    public ClientConfig withInitialBackoff(Duration pause) {
+        return withBackoff(pause, maxBackoff);
+    }
+
+    public ClientConfig withMaxBackoff(Duration pause) {
+        return withBackoff(initialBackoff, pause);
     }
 
     public ClientConfig withReadBufferBytes(long bytes) {
-        return new ClientConfig(bootstrap, requestTimeout, initialBackoff, maxBackoff, bytes);
+        return new ClientConfig(bootstrap, requestTimeout, initialBackoff, maxBackoff, bytes, metrics);
+    }
+
+    public ClientConfig withMetrics(ClientMetrics listener) {
+        return new ClientConfig(bootstrap, requestTimeout, initialBackoff, maxBackoff, readBufferBytes, listener);
     }
 }

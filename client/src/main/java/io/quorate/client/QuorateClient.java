@@ -5,6 +5,7 @@ import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.internal.admin.BlockingAdmin;
 import io.quorate.client.internal.admin.ClusterAdmin;
 import io.quorate.client.internal.net.ClientLoop;
 import io.quorate.client.internal.net.Durations;
@@ -43,6 +44,7 @@ public final class QuorateClient implements AutoCloseable {
     private final ClientLoop loop;
     private final Cluster cluster;
     private final Admin admin;
+    private final AsyncAdmin asyncAdmin;
     private final Set<BatchingProducer> producers = ConcurrentHashMap.newKeySet();
     private final ReaderScope readers;
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -50,7 +52,8 @@ public final class QuorateClient implements AutoCloseable {
     private QuorateClient(ClientConfig config) {
         loop = new ClientLoop();
         cluster = new Cluster(loop, config);
-        admin = new ClusterAdmin(cluster);
+        asyncAdmin = new ClusterAdmin(cluster);
+        admin = new BlockingAdmin(loop, asyncAdmin);
         readers = new ReaderScope(cluster, new ReadMemory(config.readBufferBytes()), ConcurrentHashMap.newKeySet());
     }
 
@@ -73,6 +76,12 @@ public final class QuorateClient implements AutoCloseable {
     public Admin admin() {
         checkOpen();
         return admin;
+    }
+
+    /** As {@link #admin()}, with futures. */
+    public AsyncAdmin asyncAdmin() {
+        checkOpen();
+        return asyncAdmin;
     }
 
     /**

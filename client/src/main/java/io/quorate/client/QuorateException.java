@@ -51,6 +51,17 @@ public final class QuorateException extends RuntimeException {
         DEADLINE_EXCEEDED,
         INTERNAL,
         CORRUPT_REPLICA,
+        OFFSET_CONFLICT,
+        FEATURE_NOT_ENABLED,
+        UNKNOWN_GROUP,
+        UNKNOWN_MEMBER,
+        MEMBER_FENCED,
+        NOT_OWNER,
+        GROUP_NOT_EMPTY,
+        GROUP_CONFLICT,
+        REBALANCING,
+        LIMIT_REACHED,
+        FORBIDDEN,
         /**
          * A reader found lost records: they are damaged on all replicas, and an operator has accepted that. The next
          * {@code poll} continues behind them. Metadata: first_offset, next_offset.
@@ -88,6 +99,7 @@ public final class QuorateException extends RuntimeException {
      * Creates an exception with all details that a node may send. A fake client in an application's tests can use this
      * constructor too.
      *
+     * @param retriable   see {@link #isTransient()}
      * @param metadata    see {@link #metadata()}
      * @param lastRefusal see {@link #lastRefusal()}; null if there was none
      */
@@ -130,23 +142,57 @@ public final class QuorateException extends RuntimeException {
         return Failure.number(metadata, name);
     }
 
+    /** Of TRIMMED: the first offset that is kept. */
+    public OptionalLong lowWatermark() {
+        return number("low_watermark");
+    }
+
+    /** Of BEYOND_TAIL: the offset after the last committed record. */
+    public OptionalLong highWatermark() {
+        return number("high_watermark");
+    }
+
+    /** Of RECORDS_LOST: the first lost offset. */
+    public OptionalLong firstOffset() {
+        return number("first_offset");
+    }
+
+    /** Of OFFSET_CONFLICT: the offset at which the partition ends. Of RECORDS_LOST: the offset behind the loss. */
+    public OptionalLong nextOffset() {
+        return number("next_offset");
+    }
+
+    /** Of RECORD_TOO_LARGE: the largest batch that the topic accepts. */
+    public OptionalLong limitBytes() {
+        return number("limit_bytes");
+    }
+
+    /** Of RECORD_TOO_LARGE: the size of the refused batch. */
+    public OptionalLong sizeBytes() {
+        return number("size_bytes");
+    }
+
+    /** Of PRODUCER_FENCED: the epoch of the other writer. A successor needs a higher one. */
+    public OptionalLong epoch() {
+        return number("epoch");
+    }
+
     /** For a write that was not acknowledged in time: the last refusal by the cluster, if it gave a reason. */
     public Optional<QuorateException> lastRefusal() {
         return Optional.ofNullable(lastRefusal);
     }
 
     /**
-     * Whether the same request may succeed later. That alone does not make it safe to repeat: if the {@link #outcome()}
-     * is UNKNOWN, the record may be in the log, and a second {@code send} appends it twice. See
-     * {@link #isSafeToRepeat()}.
+     * Whether the application may simply repeat the call: it may succeed later, and surely has changed nothing so far.
+     * False if the {@link #outcome()} is UNKNOWN, since a second {@code send} could then append the record twice.
      */
     public boolean isRetriable() {
-        return retriable;
+        return retriable && outcome == Outcome.NOT_APPLIED;
     }
 
-    /** Whether the same request may succeed later, and surely has changed nothing so far. */
-    public boolean isSafeToRepeat() {
-        return retriable && outcome == Outcome.NOT_APPLIED;
+    /** Whether the cause may pass, whatever the outcome. Enough to repeat a call that does no harm if done twice. */
+    public boolean isTransient() {
+        return retriable;
     }
 
     public Outcome outcome() {

@@ -4,6 +4,7 @@ package io.quorate.client.fake;
 import com.google.protobuf.Any;
 import com.google.protobuf.ByteString;
 import com.google.rpc.ErrorInfo;
+import io.grpc.BindableService;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
@@ -30,6 +31,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -96,7 +98,15 @@ public final class FakeCluster implements AutoCloseable {
 
     public boolean topicExists = true;
 
+    final IntFunction<List<BindableService>> services;
+
     public FakeCluster(int nodeCount, int partitionCount) {
+        this(nodeCount, partitionCount, nodeId -> List.of());
+    }
+
+    /** @param services by node id: further services of that node */
+    public FakeCluster(int nodeCount, int partitionCount, IntFunction<List<BindableService>> services) {
+        this.services = services;
         addPartitions(partitionCount, nodeCount);
         for (int id = 1; id <= nodeCount; id++) {
             nodes.add(new FakeNode(this, id));

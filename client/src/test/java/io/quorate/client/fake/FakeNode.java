@@ -2,6 +2,7 @@
 package io.quorate.client.fake;
 
 import com.google.protobuf.ByteString;
+import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -116,6 +117,9 @@ public final class FakeNode {
                     .addService(new Clusters())
                     .addService(new Topics())
                     .addService(new Logs())
+                    .addServices(cluster.services.apply(id).stream()
+                            .map(BindableService::bindService)
+                            .toList())
                     .maxInboundMessageSize(8 << 20)
                     // The same limit as in a real node.
                     .maxConcurrentCallsPerConnection(1_024)

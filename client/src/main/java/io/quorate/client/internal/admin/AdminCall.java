@@ -92,7 +92,7 @@ final class AdminCall<Q, R> implements NodeConnection.Answer<R> {
 
     private static <Q, R> CompletableFuture<R> start(
             Cluster cluster, String what, MethodDescriptor<Q, R> method, Q request, Attempts attempts) {
-        CompletableFuture<R> answer = new CompletableFuture<>();
+        CompletableFuture<R> answer = cluster.loop().newFuture();
         AdminCall<Q, R> call = new AdminCall<>(cluster, what, method, request, attempts, answer);
         call.tasks.run(call::begin);
         return answer;

@@ -109,6 +109,17 @@ public final class ClientLoop implements Executor {
         return result;
     }
 
+    /** Makes a future for a result that the loop computes. It fails if the loop ends first. */
+    public <T> CompletableFuture<T> newFuture() {
+        CompletableFuture<T> future = new CompletableFuture<>();
+        awaited.add(future);
+        future.whenComplete((result, error) -> stopAwaiting(future));
+        if (ended) {
+            abandon(future);
+        }
+        return future;
+    }
+
     /** Runs the task later. The future serves only to cancel it. */
     Future<?> schedule(long delayNanos, Runnable task) {
         return loop.schedule(task, Math.max(0, delayNanos), TimeUnit.NANOSECONDS);

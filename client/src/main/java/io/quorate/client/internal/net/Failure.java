@@ -80,7 +80,18 @@ public record Failure(
             "NO_QUORUM",
             "NOT_ENOUGH_NODES",
             "UNKNOWN_NODE",
-            "CHANGE_REFUSED");
+            "CHANGE_REFUSED",
+            "OFFSET_CONFLICT",
+            "FEATURE_NOT_ENABLED",
+            "UNKNOWN_GROUP",
+            "UNKNOWN_MEMBER",
+            "MEMBER_FENCED",
+            "NOT_OWNER",
+            "GROUP_NOT_EMPTY",
+            "GROUP_CONFLICT",
+            "REBALANCING",
+            "LIMIT_REACHED",
+            "FORBIDDEN");
 
     public static Failure local(String reason, String message) {
         return new Failure(reason, message, false, false, Map.of(), 0);
@@ -106,7 +117,12 @@ public record Failure(
         }
         if (info != null && info.getDomain().equals(DOMAIN)) {
             return new Failure(
-                    info.getReason(), details.getMessage(), true, false, info.getMetadataMap(), retryAfterNanos);
+                    info.getReason(),
+                    withoutReason(details.getMessage(), info.getReason()),
+                    true,
+                    false,
+                    info.getMetadataMap(),
+                    retryAfterNanos);
         }
         return new Failure(reasonOf(status.getCode()), describe(status), false, isNeverSent(status), Map.of(), 0);
     }
@@ -141,6 +157,12 @@ public record Failure(
     /** A refusal that the client decides itself, with the reason that a node would give. */
     public static Failure refusal(String reason, String message) {
         return new Failure(reason, message, true, false, Map.of(), 0);
+    }
+
+    /** Nodes end their text with the reason, for tools that show nothing else. */
+    private static String withoutReason(String text, String reason) {
+        String suffix = " [" + reason + "]";
+        return text.endsWith(suffix) ? text.substring(0, text.length() - suffix.length()) : text;
     }
 
     private static boolean isNeverSent(Status status) {
@@ -194,6 +216,8 @@ public record Failure(
                             "OUT_OF_SEQUENCE",
                             "INVALID_ARGUMENT",
                             "RECORD_TOO_LARGE",
+                            "OFFSET_CONFLICT",
+                            "FEATURE_NOT_ENABLED",
                             "CORRUPT_BATCH" -> true;
                     default -> false;
                 };

@@ -88,7 +88,7 @@ public final class Futures {
             return new QuorateException(
                     failure.reason(),
                     failure.getMessage(),
-                    failure.isRetriable(),
+                    failure.isTransient(),
                     failure.outcome(),
                     failure,
                     failure.metadata(),

@@ -11,6 +11,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.stub.MetadataUtils;
+import io.quorate.wire.Forwarding;
 import io.quorate.wire.GrpcTarget;
 import io.quorate.wire.RecordBatch;
 import java.time.Duration;
@@ -130,6 +132,9 @@ final class NodeChannels {
     }
 
     private Link connect(int windowBytes) {
+        // A refusal tells this client the leader. A request that is passed on would take the longer way every time.
+        Metadata headers = new Metadata();
+        headers.put(Forwarding.HEADER, Forwarding.NEVER);
         ManagedChannel channel = NettyChannelBuilder.forTarget(GrpcTarget.of(address.toString()))
                 .usePlaintext()
                 .eventLoopGroup(loop.group())
@@ -137,6 +142,7 @@ final class NodeChannels {
                 // Not a direct executor: every callback must run on the loop, in order, whichever thread gRPC uses.
                 .executor(loop::executeUnlessEnded)
                 .disableRetry()
+                .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
                 // The JVM may be told to use a proxy for web pages. It leads to no node.
                 .proxyDetector(any -> null)
                 // Shorter than the delivery timeout: if this address swallows packets, another one may still lead to

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.net;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.quorate.client.ClientMetrics;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,11 +31,17 @@ public final class NodeConnection {
     }
 
     private static final int TIMEOUTS_TO_RECONNECT = 5;
+    /** A node may be upgraded while no call notices its restart. */
+    private static final long LACK_MEMORY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final ClientLoop loop;
     private final HostAndPort address;
     private final Backoff backoff;
     private final NodeChannels channels;
+    private final ClientMetrics metrics;
+    /** By the name of a method: when the node last said that it does not have it. */
+    private final Map<String, Long> lackedAtNanos = new HashMap<>();
+
     private long channelEpoch;
     private long epoch;
     private long retryAtNanos;
@@ -42,10 +53,11 @@ public final class NodeConnection {
     private boolean answered;
     private boolean closed;
 
-    public NodeConnection(ClientLoop loop, HostAndPort address, Backoff backoff) {
+    public NodeConnection(ClientLoop loop, HostAndPort address, Backoff backoff, ClientMetrics metrics) {
         this.loop = loop;
         this.address = address;
         this.backoff = backoff;
+        this.metrics = metrics;
         this.channels = new NodeChannels(loop, address);
     }
 
@@ -102,6 +114,8 @@ public final class NodeConnection {
         }
         if (failure.isTransport() && callEpoch == epoch) {
             epoch++;
+            // The node may come back as a newer release.
+            lackedAtNanos.clear();
             timeouts = tooLate ? timeouts + 1 : 0;
             if (timeouts > 0 && timeouts % TIMEOUTS_TO_RECONNECT != 0) {
                 // The node may be busy, and about to answer. A new connection would have to start all over.
@@ -120,6 +134,17 @@ public final class NodeConnection {
             broken = Optional.empty();
             channels.endSilent();
         }
+    }
+
+    /** Whether the node has recently said that its release does not have this method. */
+    public boolean lacks(MethodDescriptor<?, ?> method) {
+        Long since = lackedAtNanos.get(method.getFullMethodName());
+        return since != null && loop.nanoTime() - since < LACK_MEMORY_NANOS;
+    }
+
+    /** The node has answered a call of this method with UNIMPLEMENTED. */
+    public void noteLacks(MethodDescriptor<?, ?> method) {
+        lackedAtNanos.put(method.getFullMethodName(), loop.nanoTime());
     }
 
     /** Starts an append session: a call that lasts. */
@@ -150,6 +175,7 @@ public final class NodeConnection {
         CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS);
         ClientCall<Q, R> call = channels().newCall(method, options);
         long callEpoch = epoch;
+        long startNanos = loop.nanoTime();
         call.start(
                 new ClientCall.Listener<>() {
                     private @Nullable R response;
@@ -167,6 +193,7 @@ public final class NodeConnection {
                     private void end(Status status, Metadata trailers) {
                         if (status.isOk() && response != null) {
                             succeeded(callEpoch);
+                            count(method, "OK", startNanos);
                             answer.onAnswer(response);
                             return;
                         }
@@ -177,6 +204,7 @@ public final class NodeConnection {
                             succeeded(callEpoch);
                         }
                         failed(callEpoch, failure);
+                        count(method, failure.reason(), startNanos);
                         answer.onFailure(failure);
                     }
                 },
@@ -184,6 +212,10 @@ public final class NodeConnection {
         call.request(2);
         call.sendMessage(request);
         call.halfClose();
+    }
+
+    private void count(MethodDescriptor<?, ?> method, String result, long startNanos) {
+        metrics.onRequest(requireNonNull(method.getBareMethodName()), address(), result, loop.nanoTime() - startNanos);
     }
 
     /** Ends all calls. */

@@ -4,9 +4,11 @@ package io.quorate.client.internal.route;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.client.ClientConfig;
+import io.quorate.client.ClientMetrics;
 import io.quorate.client.internal.net.Backoff;
 import io.quorate.client.internal.net.ClientLoop;
 import io.quorate.client.internal.net.Failure;
+import io.quorate.client.internal.net.GuardedMetrics;
 import io.quorate.client.internal.net.HostAndPort;
 import io.quorate.client.internal.net.NodeConnection;
 import io.quorate.v1.DescribeClusterResponse;
@@ -65,6 +67,7 @@ public final class Cluster {
 
     private final ClientLoop loop;
     private final ClientConfig config;
+    private final ClientMetrics metrics;
     private final Map<String, NodeConnection> connections = new LinkedHashMap<>();
     /** By node id: the address that the node tells its clients. */
     private final Map<Integer, String> addresses = new TreeMap<>();
@@ -86,6 +89,7 @@ public final class Cluster {
     public Cluster(ClientLoop loop, ClientConfig config) {
         this.loop = loop;
         this.config = config;
+        this.metrics = new GuardedMetrics(config.metrics());
         for (String address : config.bootstrap()) {
             connection(address);
         }
@@ -97,6 +101,11 @@ public final class Cluster {
 
     public ClientConfig config() {
         return config;
+    }
+
+    /** The application's metrics. Their methods never throw. Any thread. */
+    public ClientMetrics metrics() {
+        return metrics;
     }
 
     public Backoff newBackoff() {
@@ -373,7 +382,7 @@ public final class Cluster {
      */
     public NodeConnection connection(String address) {
         return connections.computeIfAbsent(address, text -> {
-            NodeConnection node = new NodeConnection(loop, HostAndPort.parse(text), newBackoff());
+            NodeConnection node = new NodeConnection(loop, HostAndPort.parse(text), newBackoff(), metrics);
             if (closed) {
                 node.close();
             }

@@ -95,7 +95,7 @@ public final class PartitionCall<Q, R> implements PartitionRoute.Owner {
             LongFunction<Q> request,
             Attempts attempts) {
         Arguments.requireNotNegative("partition", partition);
-        CompletableFuture<Answered<R>> answer = new CompletableFuture<>();
+        CompletableFuture<Answered<R>> answer = cluster.loop().newFuture();
         PartitionCall<Q, R> call =
                 new PartitionCall<>(cluster, topic, partition, source, method, request, attempts, answer);
         call.tasks.run(call::begin);

@@ -92,11 +92,11 @@ class FailureTest {
     void safeToRepeat() {
         Failure failure = Failure.refusal("NO_LEADER", "");
 
-        assertTrue(failure.toException("", Outcome.NOT_APPLIED).isSafeToRepeat());
-        assertFalse(failure.toException("", Outcome.UNKNOWN).isSafeToRepeat());
-        assertTrue(failure.toException("", Outcome.UNKNOWN).isRetriable());
+        assertTrue(failure.toException("", Outcome.NOT_APPLIED).isRetriable());
+        assertFalse(failure.toException("", Outcome.UNKNOWN).isRetriable());
+        assertTrue(failure.toException("", Outcome.UNKNOWN).isTransient());
         assertFalse(Failure.refusal("TRIMMED", "")
                 .toException("", Outcome.NOT_APPLIED)
-                .isSafeToRepeat());
+                .isRetriable());
     }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.ClientMetrics;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -17,7 +18,10 @@ class NodeConnectionTest {
 
     private final ClientLoop loop = new ClientLoop();
     private final NodeConnection node = new NodeConnection(
-            loop, HostAndPort.parse("127.0.0.1:7400"), new Backoff(Duration.ofMillis(5), Duration.ofMillis(50)));
+            loop,
+            HostAndPort.parse("127.0.0.1:7400"),
+            new Backoff(Duration.ofMillis(5), Duration.ofMillis(50)),
+            ClientMetrics.NONE);
 
     @AfterEach
     void close() {
