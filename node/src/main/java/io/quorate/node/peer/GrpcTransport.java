@@ -4,6 +4,7 @@ package io.quorate.node.peer;
 import static java.util.Objects.requireNonNull;
 
 import io.grpc.BindableService;
+import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -13,6 +14,7 @@ import io.quorate.internal.v1.Hello;
 import io.quorate.internal.v1.PeerFrame;
 import io.quorate.internal.v1.PeerServiceGrpc;
 import io.quorate.node.config.HostPort;
+import io.quorate.node.forward.PeerChannels;
 import io.quorate.node.peer.PeerCodec.MalformedMessageException;
 import io.quorate.node.rpc.AliasingMarshaller;
 import io.quorate.node.rpc.GrpcServers;
@@ -48,6 +50,9 @@ public final class GrpcTransport implements Transport {
     private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
     private static final int MAX_ANSWER_BYTES = 64 << 10;
 
+    /** Above the largest batch that any topic may hold. */
+    private static final int MAX_FORWARDED_RESPONSE_BYTES = 65 << 20;
+
     /** Limit for the entries that are queued for all slow peers together. */
     static final int MAX_QUEUED_BYTES = 96 << 20;
 
@@ -65,6 +70,10 @@ public final class GrpcTransport implements Transport {
     private final Prng prng;
     private final SortedMap<NodeId, PeerLink> links = new TreeMap<>();
     private final SortedMap<NodeId, String> addresses = new TreeMap<>();
+
+    /** Carry the requests of clients. Each is dialled on first use, and closed when its peer's link is lost. */
+    private final SortedMap<NodeId, ManagedChannel> forwardChannels = new TreeMap<>();
+
     private final PeerReader reader;
     private final List<PeerLink> unflushed = new ArrayList<>();
 
@@ -122,7 +131,8 @@ public final class GrpcTransport implements Transport {
 
     private PeerLink addLink(NodeId peer, String address) {
         addresses.put(peer, address);
-        Supplier<ManagedChannel> dial = () -> dial(addresses.getOrDefault(peer, address));
+        Supplier<ManagedChannel> dial =
+                () -> channelTo(addresses.getOrDefault(peer, address)).build();
         PeerLink link = new PeerLink(peer, loop, prng.split(), dial, handshake, new Links(), this::maxQueuedBytes);
         links.put(peer, link);
         return link;
@@ -145,6 +155,26 @@ public final class GrpcTransport implements Transport {
     /** The service with which a test cuts this node off from its peers. Any thread. */
     public BindableService faultService() {
         return new FaultGrpcService(this);
+    }
+
+    /** See {@link PeerChannels#to}. Clients get a connection of their own, so that they never delay replication. */
+    public Optional<Channel> forwardChannel(NodeId peer) {
+        PeerLink link = links.get(peer);
+        if (closed || link == null || !link.isConnected()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                forwardChannels.computeIfAbsent(peer, absent -> channelTo(requireNonNull(addresses.get(peer)))
+                        .flowControlWindow(PeerChannels.WINDOW_BYTES)
+                        .maxInboundMessageSize(MAX_FORWARDED_RESPONSE_BYTES)
+                        .build()));
+    }
+
+    private void closeForwardChannel(NodeId peer) {
+        ManagedChannel channel = forwardChannels.remove(peer);
+        if (channel != null) {
+            channel.shutdownNow();
+        }
     }
 
     @Override
@@ -187,6 +217,7 @@ public final class GrpcTransport implements Transport {
 
     @Override
     public void forget(NodeId peer) {
+        closeForwardChannel(peer);
         addresses.remove(peer);
         PeerLink link = links.remove(peer);
         if (link != null) {
@@ -205,6 +236,7 @@ public final class GrpcTransport implements Transport {
     public void close() {
         if (!closed) {
             closed = true;
+            List.copyOf(forwardChannels.keySet()).forEach(this::closeForwardChannel);
             links.values().forEach(link -> link.close(Status.UNAVAILABLE.withDescription("the node is shutting down")));
         }
     }
@@ -321,12 +353,13 @@ public final class GrpcTransport implements Transport {
             if (connected) {
                 receiver().onConnected(link.peer());
             } else {
+                closeForwardChannel(link.peer());
                 receiver().onDisconnected(link.peer());
             }
         });
     }
 
-    private ManagedChannel dial(String address) {
+    private NettyChannelBuilder channelTo(String address) {
         // Callbacks of the name resolver's thread are handed to the loop; all others are on it already.
         Executor onLoop = task -> {
             if (loop.inEventLoop()) {
@@ -349,8 +382,7 @@ public final class GrpcTransport implements Transport {
                 .maxInboundMessageSize(MAX_ANSWER_BYTES)
                 .maxInboundMetadataSize(GrpcServers.MAX_METADATA_BYTES)
                 .keepAliveTime(10, TimeUnit.SECONDS)
-                .keepAliveTimeout(5, TimeUnit.SECONDS)
-                .build();
+                .keepAliveTimeout(5, TimeUnit.SECONDS);
     }
 
     private final class PeerHandlers extends PeerServiceGrpc.PeerServiceImplBase {

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.forward;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.StatusRuntimeException;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.rpc.ErrorMapping;
+import io.quorate.node.rpc.UnreadBudget;
+import io.quorate.raft.log.NodeId;
+import io.quorate.wire.Forwarding;
+import java.util.Optional;
+
+/**
+ * Lets a client use any node. If a service refuses a request as NOT_LEADER, this interceptor sends the request to the
+ * leader and hands back the leader's answer. That is safe, because NOT_LEADER means that the request had no effect.
+ *
+ * <p>The request goes to the leader's peer port, since nodes often cannot reach the address that clients use. That port
+ * has no forwarder, so a request takes one hop at most. Event loop only.
+ */
+public final class Forwarder implements ServerInterceptor {
+    static final int MAX_REQUEST_BYTES = 32 << 20;
+
+    /** Reads have a limit of their own, so that paused readers cannot shut out writers. */
+    static final int MAX_READS = 256;
+
+    static final int MAX_UNARY_CALLS = 1024;
+
+    private static final long NO_CONTACT_RETRY_MILLIS = 50;
+
+    private final String clusterId;
+    private final PeerChannels peers;
+    private final UnreadBudget unread;
+    private final ForwardBudget requestBytes = new ForwardBudget(MAX_REQUEST_BYTES, "bytes of requests");
+    private final ForwardBudget unaryCalls = new ForwardBudget(MAX_UNARY_CALLS, "requests");
+    private final ForwardBudget reads = new ForwardBudget(MAX_READS, "reads");
+
+    public Forwarder(String clusterId, PeerChannels peers, UnreadBudget unread) {
+        this.clusterId = clusterId;
+        this.peers = peers;
+        this.unread = unread;
+    }
+
+    @Override
+    public <Q, P> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
+        String wish = headers.get(Forwarding.HEADER);
+        if (Forwarding.NEVER.equalsIgnoreCase(wish)
+                || !call.getMethodDescriptor().getType().clientSendsOneMessage()) {
+            return next.startCall(call, headers);
+        }
+        boolean always = Forwarding.ALWAYS.equalsIgnoreCase(wish);
+        if (wish != null && !always) {
+            refuse(call, unknownWish(wish));
+            return new ServerCall.Listener<>() {};
+        }
+        return new ForwardableCall<>(call, this, requestBytes, always).start(headers, next);
+    }
+
+    /** Starts the call to the leader that the refusal names. If that is impossible, it refuses the client's call. */
+    <Q, P> Optional<Hop<Q, P>> hopFor(ServerCall<Q, P> client, Q request, Refusal notLeader, Context context) {
+        NodeId leader = new NodeId(Integer.parseInt(notLeader.metadata().get("leader_id")));
+        Optional<Channel> channel = peers.to(leader);
+        if (channel.isEmpty()) {
+            refuse(
+                    client,
+                    Refusal.of(Reason.NO_LEADER, "this node has no contact with the leader, node " + leader.value())
+                            .retryAfter(NO_CONTACT_RETRY_MILLIS));
+            return Optional.empty();
+        }
+        ForwardBudget calls = client.getMethodDescriptor().getType().serverSendsOneMessage() ? unaryCalls : reads;
+        if (!calls.take(1)) {
+            refuse(client, calls.refusal(notLeader));
+            return Optional.empty();
+        }
+        // The context of the client's call carries its deadline, its cancellation and its account of unread responses.
+        Context previous = context.attach();
+        try {
+            ClientCall<Q, P> toLeader = channel.get().newCall(client.getMethodDescriptor(), CallOptions.DEFAULT);
+            Hop<Q, P> hop = new Hop<>(client, toLeader, request, notLeader, unread, () -> calls.giveBack(1));
+            hop.start(new Addressee(clusterId, leader));
+            return Optional.of(hop);
+        } finally {
+            context.detach(previous);
+        }
+    }
+
+    static void refuse(ServerCall<?, ?> call, Refusal refusal) {
+        StatusRuntimeException status = ErrorMapping.toStatus(refusal);
+        call.close(status.getStatus(), status.getTrailers());
+    }
+
+    private static Refusal unknownWish(String wish) {
+        String header = Forwarding.HEADER.name();
+        return Refusal.of(Reason.INVALID_ARGUMENT, header + " must be never, always or absent, was \"" + wish + "\"")
+                .with("field", header);
+    }
+}
