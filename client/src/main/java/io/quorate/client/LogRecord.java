@@ -1,20 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client;
 
+import io.quorate.client.internal.net.Durations;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A record to be appended. It takes over the arrays, which must not be modified afterwards. Two records are equal only
  * if they share the same arrays; the contents are not compared.
  *
  * @param key             decides the partition, if present
- * @param value           the content
+ * @param value           the content; null: none, which differs from an empty one
  * @param headers         names and values for the application
  * @param timestampMillis ms since 1970; negative: the time at which it is sent
  */
-public record LogRecord(Optional<byte[]> key, byte[] value, List<Header> headers, long timestampMillis) {
+public record LogRecord(Optional<byte[]> key, byte @Nullable [] value, List<Header> headers, long timestampMillis) {
     /** A named value; at most 1,000 per record. */
     public record Header(String name, byte[] value) {
         public Header {
@@ -25,17 +29,36 @@ public record LogRecord(Optional<byte[]> key, byte[] value, List<Header> headers
 
     public LogRecord {
         Objects.requireNonNull(key, "key");
-        Objects.requireNonNull(value, "value");
         headers = List.copyOf(headers);
     }
 
     /** A record without a key, with the time at which it is sent. */
     public static LogRecord of(byte[] value) {
-        return new LogRecord(Optional.empty(), value, List.of(), -1);
+        return new LogRecord(Optional.empty(), Objects.requireNonNull(value, "value"), List.of(), -1);
     }
 
     /** A record with a key, with the time at which it is sent. */
     public static LogRecord of(byte[] key, byte[] value) {
-        return new LogRecord(Optional.of(key), value, List.of(), -1);
+        return new LogRecord(Optional.of(key), Objects.requireNonNull(value, "value"), List.of(), -1);
+    }
+
+    /** A record without a value, which by convention says that its key was deleted. Needs feature level 1. */
+    public static LogRecord tombstone(byte[] key) {
+        return new LogRecord(Optional.of(key), null, List.of(), -1);
+    }
+
+    /** The same record with one more header. A name may repeat. */
+    public LogRecord withHeader(String name, byte[] headerValue) {
+        List<Header> more = new ArrayList<>(headers);
+        more.add(new Header(name, headerValue));
+        return new LogRecord(key, value, more, timestampMillis);
+    }
+
+    /** The same record with a time of its own, from 1970 on. */
+    public LogRecord withTimestamp(Instant time) {
+        if (time.isBefore(Instant.EPOCH)) {
+            throw new IllegalArgumentException("the time " + time + " is before 1970; put it into a header instead");
+        }
+        return new LogRecord(key, value, headers, Durations.epochMillis(time));
     }
 }

@@ -3,6 +3,8 @@ package io.quorate.client;
 
 import io.quorate.client.internal.net.Durations;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
@@ -16,6 +18,9 @@ import java.util.OptionalInt;
  * @param maxInflightBatches number of batches under way to one partition, 1 to 64
  * @param deliveryTimeout    time limit of each record. Then it fails with DEADLINE_EXCEEDED, and the exception says
  *                           whether it may be in the log
+ * @param compression        applies as soon as all nodes of the cluster know compressed batches. All sizes here count
+ *                           bytes before compression
+ * @param identity           see {@link #withIdentity}; empty: the producer draws its own ids, and fences no other one
  */
 public record ProducerConfig(
         OptionalInt partition,
@@ -23,14 +28,42 @@ public record ProducerConfig(
         int batchBytes,
         long maxBufferedBytes,
         int maxInflightBatches,
-        Duration deliveryTimeout) {
-    /** 2 ms linger, 256 KiB batches, 32 MiB buffered, 16 batches in flight, 30 s until delivery is given up. */
+        Duration deliveryTimeout,
+        Compression compression,
+        Optional<Identity> identity) {
+    /**
+     * The name under which a writer appends.
+     *
+     * @param producerId the same for a writer and all its successors; 1 or more
+     * @param epoch      higher than that of every earlier writer with this id; 0 to 32,767
+     */
+    public record Identity(long producerId, int epoch) {
+        public Identity {
+            if (producerId <= 0) {
+                throw new IllegalArgumentException("producerId is " + producerId + "; it must be more than 0");
+            }
+            if (epoch < 0 || epoch > Short.MAX_VALUE) {
+                throw new IllegalArgumentException("epoch is " + epoch + "; it must be from 0 to " + Short.MAX_VALUE);
+            }
+        }
+    }
+
+    /** 2 ms linger, 256 KiB batches, 32 MiB buffered, 16 batches in flight, 30 s until delivery is given up, LZ4. */
     public static final ProducerConfig DEFAULT = new ProducerConfig(
-            OptionalInt.empty(), Duration.ofMillis(2), 256 << 10, 32 << 20, 16, Duration.ofSeconds(30));
+            OptionalInt.empty(),
+            Duration.ofMillis(2),
+            256 << 10,
+            32 << 20,
+            16,
+            Duration.ofSeconds(30),
+            Compression.LZ4,
+            Optional.empty());
 
     private static final int MAX_INFLIGHT_BATCHES = 64;
 
     public ProducerConfig {
+        Objects.requireNonNull(compression, "compression");
+        Objects.requireNonNull(identity, "identity");
         require(partition.orElse(0) >= 0, "partition", partition);
         require(!linger.isNegative(), "linger", linger);
         require(batchBytes > 0, "batchBytes", batchBytes);
@@ -46,30 +79,91 @@ public record ProducerConfig(
         deliveryTimeout = Durations.clamp(deliveryTimeout);
     }
 
+    /** Without compression, and without an identity. */
+    public ProducerConfig(
+            OptionalInt partition,
+            Duration linger,
+            int batchBytes,
+            long maxBufferedBytes,
+            int maxInflightBatches,
+            Duration deliveryTimeout) {
+        this(
+                partition,
+                linger,
+                batchBytes,
+                maxBufferedBytes,
+                maxInflightBatches,
+                deliveryTimeout,
+                Compression.NONE,
+                Optional.empty());
+    }
+
     /** All records go to this partition. */
     public ProducerConfig withPartition(int number) {
         return new ProducerConfig(
-                OptionalInt.of(number), linger, batchBytes, maxBufferedBytes, maxInflightBatches, deliveryTimeout);
+                OptionalInt.of(number),
+                linger,
+                batchBytes,
+                maxBufferedBytes,
+                maxInflightBatches,
+                deliveryTimeout,
+                compression,
+                identity);
     }
 
     public ProducerConfig withLinger(Duration time) {
-        return new ProducerConfig(partition, time, batchBytes, maxBufferedBytes, maxInflightBatches, deliveryTimeout);
+        return new ProducerConfig(
+                partition,
+                time,
+                batchBytes,
+                maxBufferedBytes,
+                maxInflightBatches,
+                deliveryTimeout,
+                compression,
+                identity);
     }
 
     public ProducerConfig withBatchBytes(int bytes) {
-        return new ProducerConfig(partition, linger, bytes, maxBufferedBytes, maxInflightBatches, deliveryTimeout);
+        return new ProducerConfig(
+                partition, linger, bytes, maxBufferedBytes, maxInflightBatches, deliveryTimeout, compression, identity);
     }
 
     public ProducerConfig withMaxBufferedBytes(long bytes) {
-        return new ProducerConfig(partition, linger, batchBytes, bytes, maxInflightBatches, deliveryTimeout);
+        return new ProducerConfig(
+                partition, linger, batchBytes, bytes, maxInflightBatches, deliveryTimeout, compression, identity);
     }
 
     public ProducerConfig withMaxInflightBatches(int batches) {
-        return new ProducerConfig(partition, linger, batchBytes, maxBufferedBytes, batches, deliveryTimeout);
+        return new ProducerConfig(
+                partition, linger, batchBytes, maxBufferedBytes, batches, deliveryTimeout, compression, identity);
     }
 
     public ProducerConfig withDeliveryTimeout(Duration time) {
-        return new ProducerConfig(partition, linger, batchBytes, maxBufferedBytes, maxInflightBatches, time);
+        return new ProducerConfig(
+                partition, linger, batchBytes, maxBufferedBytes, maxInflightBatches, time, compression, identity);
+    }
+
+    public ProducerConfig withCompression(Compression codec) {
+        return new ProducerConfig(
+                partition, linger, batchBytes, maxBufferedBytes, maxInflightBatches, deliveryTimeout, codec, identity);
+    }
+
+    /**
+     * Appends under this id and epoch. The first acknowledged record in a partition fences all writers with this id and
+     * a lower epoch there: their later records fail with PRODUCER_FENCED.
+     *
+     * <p>Every producer that is opened needs a new epoch. A producer that finds its epoch in use fails in the same way.
+     */
+    public ProducerConfig withIdentity(long producerId, int epoch) {
+        return new ProducerConfig(
+                partition,
+                linger,
+                batchBytes,
+                maxBufferedBytes,
+                maxInflightBatches,
+                deliveryTimeout,
+                compression,
+                Optional.of(new Identity(producerId, epoch)));
     }
 
     private static void require(boolean holds, String name, Object value) {

@@ -11,7 +11,10 @@ import io.quorate.client.internal.net.ClientLoop;
 import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.Futures;
+import io.quorate.client.internal.producer.AtomicWriter;
+import io.quorate.client.internal.producer.BatchFormat;
 import io.quorate.client.internal.producer.BatchingProducer;
+import io.quorate.client.internal.producer.CompressionThreads;
 import io.quorate.client.internal.reader.MergedReader;
 import io.quorate.client.internal.reader.PartitionReader;
 import io.quorate.client.internal.reader.ReadMemory;
@@ -19,6 +22,7 @@ import io.quorate.client.internal.reader.ReadStart;
 import io.quorate.client.internal.reader.ReaderScope;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.ReadSource;
+import io.quorate.client.internal.session.AppendSessions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,13 +32,15 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
  * The entrance to a Quorate cluster. Thread-safe; one per process is enough.
  *
- * <p>A client has one daemon thread of its own, which also runs the callbacks of producers. {@code connect} cannot fail
- * because of the network: connections are opened when they are needed.
+ * <p>A client has one daemon thread of its own, which also runs the callbacks of producers. Up to four more compress
+ * batches while there are any. {@code connect} cannot fail because of the network: connections are opened when they are
+ * needed.
  */
 public final class QuorateClient implements AutoCloseable {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
@@ -46,12 +52,15 @@ public final class QuorateClient implements AutoCloseable {
     private final Admin admin;
     private final AsyncAdmin asyncAdmin;
     private final Set<BatchingProducer> producers = ConcurrentHashMap.newKeySet();
+    private final AppendSessions sessions;
+    private final CompressionThreads compressors = new CompressionThreads();
     private final ReaderScope readers;
     private final AtomicBoolean closed = new AtomicBoolean();
 
     private QuorateClient(ClientConfig config) {
         loop = new ClientLoop();
         cluster = new Cluster(loop, config);
+        sessions = new AppendSessions(loop);
         asyncAdmin = new ClusterAdmin(cluster);
         admin = new BlockingAdmin(loop, asyncAdmin);
         readers = new ReaderScope(cluster, new ReadMemory(config.readBufferBytes()), ConcurrentHashMap.newKeySet());
@@ -90,8 +99,28 @@ public final class QuorateClient implements AutoCloseable {
      * @throws QuorateException if there is no such topic or partition, or no node answers
      */
     public Producer producer(String topic, ProducerConfig config) {
+        return openProducer(topic, config, (producer, description) -> producer);
+    }
+
+    /**
+     * Opens a writer for atomic and conditional appends to one partition.
+     *
+     * @param config its partition, linger and batch size have no effect here
+     * @throws QuorateException if there is no such topic or partition, or no node answers
+     */
+    public PartitionWriter writer(String topic, int partition, ProducerConfig config) {
+        return openProducer(
+                topic,
+                config.withPartition(partition),
+                (producer, description) ->
+                        new AtomicWriter(producer, description.partitions().get(partition)));
+    }
+
+    /** @param face makes the object that the application gets, on the loop */
+    private <P> P openProducer(String topic, ProducerConfig config, BiFunction<BatchingProducer, TopicInfo, P> face) {
         checkOpen();
         Failure.prepare();
+        BatchFormat format = new BatchFormat(config.compression(), compressors);
         TopicInfo description = admin.describeTopic(topic);
         int partitions = description.partitions().size();
         if (config.partition().orElse(0) >= partitions) {
@@ -106,10 +135,10 @@ public final class QuorateClient implements AutoCloseable {
         int maxBatchBytes = maxBatchBytes(description);
         return opened(() -> {
             BatchingProducer producer = new BatchingProducer(
-                    cluster, topic, config, description.partitions(), maxBatchBytes, producers::remove);
+                    cluster, sessions, description, config, format, maxBatchBytes, producers::remove);
             producers.add(producer);
             producer.start();
-            return producer;
+            return face.apply(producer, description);
         });
     }
 
@@ -220,6 +249,7 @@ public final class QuorateClient implements AutoCloseable {
                 return cluster;
             });
         } finally {
+            compressors.shutdown();
             loop.shutdown();
         }
         if (!failures.isEmpty()) {

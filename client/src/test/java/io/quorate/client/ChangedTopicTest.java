@@ -24,7 +24,7 @@ class ChangedTopicTest extends ProducerFixture {
     private static final byte[] KEY = keyOf(2, 3);
 
     private Producer producer() {
-        return producer(3, 1, ProducerConfig.DEFAULT);
+        return producer(3, 1, ProducerConfig.DEFAULT.withCompression(Compression.NONE));
     }
 
     /** Adds two partitions, and makes sure that the producer knows them. */

@@ -8,9 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.client.fake.FakeCluster;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
 
@@ -20,9 +22,13 @@ abstract class ProducerFixture {
     FakeCluster cluster;
     QuorateClient client;
 
-    final Producer producer(int nodes, int partitions, ProducerConfig config) {
+    final void start(int nodes, int partitions) {
         cluster = new FakeCluster(nodes, partitions);
         client = QuorateClient.connect(cluster.uri());
+    }
+
+    final Producer producer(int nodes, int partitions, ProducerConfig config) {
+        start(nodes, partitions);
         return client.producer(FakeCluster.TOPIC, config);
     }
 
@@ -40,11 +46,15 @@ abstract class ProducerFixture {
         return LogRecord.of(value.getBytes(UTF_8));
     }
 
+    static List<LogRecord> records(String... values) {
+        return Stream.of(values).map(ProducerFixture::record).toList();
+    }
+
     static AppendResult get(CompletableFuture<AppendResult> future) throws Exception {
         return future.get(60, TimeUnit.SECONDS);
     }
 
-    static QuorateException failure(CompletableFuture<AppendResult> future) {
+    static QuorateException failure(CompletableFuture<?> future) {
         ExecutionException error = assertThrows(ExecutionException.class, () -> future.get(60, TimeUnit.SECONDS));
         return assertInstanceOf(QuorateException.class, error.getCause());
     }

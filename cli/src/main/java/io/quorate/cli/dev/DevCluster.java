@@ -185,7 +185,7 @@ final class DevCluster {
                 try {
                     client.admin().createTopic(topic.name(), topic.partitions(), 0);
                 } catch (QuorateException e) {
-                    if (e.isRetriable() && System.nanoTime() < deadline) {
+                    if (e.isTransient() && System.nanoTime() < deadline) {
                         return false;
                     }
                     if (e.kind() != QuorateException.Kind.TOPIC_EXISTS) {

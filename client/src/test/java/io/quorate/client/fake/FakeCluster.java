@@ -24,11 +24,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
@@ -67,6 +69,7 @@ public final class FakeCluster implements AutoCloseable {
     public static final class Log {
         final List<Stored> batches = new ArrayList<>();
         public final Map<Long, Long> nextSequences = new TreeMap<>();
+        private final Map<Long, Integer> epochs = new TreeMap<>();
         /** By time in ms: the offset of the first record since then. */
         public final NavigableMap<Long, Long> offsetsByTime = new TreeMap<>();
 
@@ -91,6 +94,9 @@ public final class FakeCluster implements AutoCloseable {
     public final List<Consistency> consistencies = new ArrayList<>();
     /** Reads that follow. They get every batch that is appended. */
     final List<BiConsumer<Log, Stored>> followers = new ArrayList<>();
+
+    /** The values of the forwarding header over all calls; "null" for a call without it. */
+    public final Set<String> forwarding = new HashSet<>();
 
     public int metadataLeader = 1;
     /** Nodes refuse larger batches. The limit that they advertise is that of the cluster. */
@@ -203,6 +209,11 @@ public final class FakeCluster implements AutoCloseable {
                 count + " times " + request + " in " + requests);
     }
 
+    /** The number of requests that begin with this text. */
+    public synchronized long count(String prefix) {
+        return requests.stream().filter(request -> request.startsWith(prefix)).count();
+    }
+
     public interface Condition {
         boolean holds();
     }
@@ -233,7 +244,7 @@ public final class FakeCluster implements AutoCloseable {
         try {
             RecordCursor cursor = RecordBatch.of(array, 0, array.length).cursor();
             while (cursor.next()) {
-                values.add(new String(cursor.value(), StandardCharsets.UTF_8));
+                values.add(cursor.hasValue() ? new String(cursor.value(), StandardCharsets.UTF_8) : "(no value)");
             }
         } catch (InvalidBatchException e) {
             throw new AssertionError(e);
@@ -243,22 +254,35 @@ public final class FakeCluster implements AutoCloseable {
 
     /** Appends a batch as a leader does: once per sequence. Returns the offset. */
     public synchronized long append(int partition, ByteString bytes) {
+        return append(partition, bytes, OptionalLong.empty());
+    }
+
+    synchronized long append(int partition, ByteString bytes, OptionalLong expectedNextOffset) {
         Log log = partitions.get(partition);
         BatchHeader header = verify(bytes);
-        long next = log.nextSequences.getOrDefault(header.producerId(), 0L);
-        if (header.baseSequence() < next) {
+        int epoch = log.epochs.getOrDefault(header.producerId(), 0);
+        if (header.producerEpoch() < epoch) {
+            throw refusal(Status.Code.FAILED_PRECONDITION, "PRODUCER_FENCED", "fenced", Map.of("epoch", "" + epoch));
+        }
+        long next = header.producerEpoch() > epoch ? 0 : log.nextSequences.getOrDefault(header.producerId(), 0L);
+        if (header.baseSequence() + header.recordCount() <= next) {
             return log.batches.stream()
                     .filter(stored -> stored.header().producerId() == header.producerId()
+                            && stored.header().producerEpoch() == epoch
                             && stored.header().baseSequence() == header.baseSequence())
                     .findFirst()
                     .orElseThrow()
                     .baseOffset();
         }
-        if (header.baseSequence() > next) {
+        if (header.baseSequence() != next) {
             String reason = log.nextSequences.containsKey(header.producerId()) ? "OUT_OF_SEQUENCE" : "UNKNOWN_PRODUCER";
             throw refusal(Status.Code.ABORTED, reason, "expected sequence " + next, Map.of());
         }
         long offset = log.nextOffset;
+        if (expectedNextOffset.orElse(offset) != offset) {
+            throw refusal(Status.Code.ABORTED, "OFFSET_CONFLICT", "conflict", Map.of("next_offset", "" + offset));
+        }
+        log.epochs.put(header.producerId(), header.producerEpoch());
         Stored stored = new Stored(offset, log.generation, bytes, header);
         log.batches.add(stored);
         log.nextOffset += header.recordCount();
@@ -321,7 +345,7 @@ public final class FakeCluster implements AutoCloseable {
                 .build());
     }
 
-    StatusRuntimeException tooLarge(int bytes) {
+    public StatusRuntimeException tooLarge(int bytes) {
         return refusal(
                 Status.Code.INVALID_ARGUMENT,
                 "RECORD_TOO_LARGE",

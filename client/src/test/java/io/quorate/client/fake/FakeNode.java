@@ -3,20 +3,19 @@ package io.quorate.client.fake;
 
 import com.google.protobuf.ByteString;
 import io.grpc.BindableService;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.client.fake.FakeCluster.Log;
-import io.quorate.client.fake.FakeCluster.Step;
 import io.quorate.client.fake.FakeCluster.Stored;
 import io.quorate.v1.AlterTopicRequest;
 import io.quorate.v1.AlterTopicResponse;
-import io.quorate.v1.AppendResult;
-import io.quorate.v1.AppendSessionBatch;
-import io.quorate.v1.AppendSessionOpened;
 import io.quorate.v1.AppendSessionRequest;
 import io.quorate.v1.AppendSessionResponse;
 import io.quorate.v1.ClusterServiceGrpc;
@@ -34,6 +33,8 @@ import io.quorate.v1.FindOffsetResponse;
 import io.quorate.v1.GetTailRequest;
 import io.quorate.v1.GetTailResponse;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.MultiAppendRequest;
+import io.quorate.v1.MultiAppendResponse;
 import io.quorate.v1.ReadBatch;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
@@ -41,16 +42,14 @@ import io.quorate.v1.Topic;
 import io.quorate.v1.TopicServiceGrpc;
 import io.quorate.v1.TrimRequest;
 import io.quorate.v1.TrimResponse;
+import io.quorate.wire.Forwarding;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /** One node of a {@link FakeCluster}. All of its state is guarded by the monitor of the cluster. */
 public final class FakeNode {
@@ -95,11 +94,15 @@ public final class FakeNode {
     /** The refusal of all reads, if there is one. */
     public Optional<StatusRuntimeException> readRefusal = Optional.empty();
 
-    private final List<Session> sessions = new ArrayList<>();
+    /** The newest version of batches that it takes. 0: a release without shared streams, which ignores conditions. */
+    public int maxBatchVersion = 2;
+
+    private final FakeAppends appends;
 
     FakeNode(FakeCluster cluster, int id) {
         this.cluster = cluster;
         this.id = id;
+        this.appends = new FakeAppends(cluster, this);
     }
 
     public String address() {
@@ -120,6 +123,7 @@ public final class FakeNode {
                     .addServices(cluster.services.apply(id).stream()
                             .map(BindableService::bindService)
                             .toList())
+                    .intercept(this::noteHeaders)
                     .maxInboundMessageSize(8 << 20)
                     // The same limit as in a real node.
                     .maxConcurrentCallsPerConnection(1_024)
@@ -129,6 +133,14 @@ public final class FakeNode {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private <Q, R> ServerCall.Listener<Q> noteHeaders(
+            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        synchronized (cluster) {
+            cluster.forwarding.add(String.valueOf(headers.get(Forwarding.HEADER)));
+        }
+        return next.startCall(call, headers);
     }
 
     public void kill() {
@@ -143,20 +155,14 @@ public final class FakeNode {
     /** Appends and acknowledges all held batches, in order. */
     public void release() {
         synchronized (cluster) {
-            for (Session session : sessions) {
-                while (!session.held.isEmpty()) {
-                    session.accept(session.held.poll());
-                }
-            }
+            appends.release();
         }
     }
 
     /** Ends all append sessions. Held batches are never appended. */
     public void breakSessions(StatusRuntimeException status) {
         synchronized (cluster) {
-            for (Session session : new ArrayList<>(sessions)) {
-                session.end(status);
-            }
+            appends.breakAll(status);
         }
     }
 
@@ -462,121 +468,16 @@ public final class FakeNode {
 
         @Override
         public StreamObserver<AppendSessionRequest> appendSession(StreamObserver<AppendSessionResponse> responses) {
-            return new Session((ServerCallStreamObserver<AppendSessionResponse>) responses);
-        }
-    }
-
-    private final class Session implements StreamObserver<AppendSessionRequest> {
-        private final ServerCallStreamObserver<AppendSessionResponse> responses;
-        private final Deque<AppendSessionBatch> held = new ArrayDeque<>();
-        private int partition;
-        private boolean ended;
-
-        private Session(ServerCallStreamObserver<AppendSessionResponse> responses) {
-            this.responses = responses;
-            responses.setOnCancelHandler(() -> {
-                cluster.note("Reset session@" + id);
-                synchronized (cluster) {
-                    ended = true;
-                    sessions.remove(this);
-                }
-            });
+            return appends.single((ServerCallStreamObserver<AppendSessionResponse>) responses);
         }
 
         @Override
-        public void onNext(AppendSessionRequest request) {
+        public StreamObserver<MultiAppendRequest> multiAppend(StreamObserver<MultiAppendResponse> responses) {
             synchronized (cluster) {
-                if (ended) {
-                    return;
-                }
-                if (request.hasOpen()) {
-                    open(request);
-                } else {
-                    take(request.getBatch());
-                }
-            }
-        }
-
-        private void open(AppendSessionRequest request) {
-            partition = request.getOpen().getPartition();
-            cluster.note("Open " + partition + "@" + id);
-            Log log = cluster.partitions.get(partition);
-            Optional<StatusRuntimeException> refusal = Optional.ofNullable(refusals.poll())
-                    .or(() -> FakeCluster.wrongGroup(log, request.getOpen().getGroupId()));
-            if (refusal.isPresent()) {
-                end(refusal.get());
-            } else if (log.leaderId != id) {
-                end(cluster.notLeader(log.leaderId, log.generation));
-            } else {
-                sessions.add(this);
-                responses.onNext(AppendSessionResponse.newBuilder()
-                        .setOpened(AppendSessionOpened.newBuilder()
-                                .setGeneration(log.generation)
-                                .setNextOffset(log.nextOffset))
-                        .build());
-            }
-        }
-
-        private void take(AppendSessionBatch batch) {
-            OptionalLong triedSince =
-                    batch.hasTriedSinceOffset() ? OptionalLong.of(batch.getTriedSinceOffset()) : OptionalLong.empty();
-            cluster.received.add(
-                    new FakeCluster.Received(id, FakeCluster.verify(batch.getBatch()), batch.getBatch(), triedSince));
-            cluster.notifyAll();
-            if (batch.getBatch().size() > cluster.maxBatchBytes) {
-                end(cluster.tooLarge(batch.getBatch().size()));
-                return;
-            }
-            Step step = held.isEmpty() ? cluster.script.poll() : new Step.Hold();
-            if (step == null || step instanceof Step.Accept) {
-                accept(batch);
-            } else if (step instanceof Step.Hold) {
-                held.add(batch);
-            } else if (step instanceof Step.AppendAndBreak) {
-                cluster.append(partition, batch.getBatch());
-                end(Status.UNAVAILABLE.asRuntimeException());
-            } else if (step instanceof Step.Refuse refuse) {
-                end(refuse.status());
-            } else {
-                end(Status.UNAVAILABLE.asRuntimeException());
-            }
-        }
-
-        private void accept(AppendSessionBatch batch) {
-            try {
-                long offset = cluster.append(partition, batch.getBatch());
-                responses.onNext(AppendSessionResponse.newBuilder()
-                        .addResults(AppendResult.newBuilder()
-                                .setRequestId(batch.getRequestId())
-                                .setBaseOffset(offset)
-                                .setGeneration(cluster.partitions.get(partition).generation))
-                        .build());
-            } catch (StatusRuntimeException refusal) {
-                end(refusal);
-            }
-        }
-
-        private void end(StatusRuntimeException status) {
-            ended = true;
-            sessions.remove(this);
-            responses.onError(status);
-        }
-
-        @Override
-        public void onError(Throwable cancelled) {
-            synchronized (cluster) {
-                ended = true;
-                sessions.remove(this);
-            }
-        }
-
-        @Override
-        public void onCompleted() {
-            cluster.note("End session@" + id);
-            synchronized (cluster) {
-                ended = true;
-                sessions.remove(this);
-                responses.onCompleted();
+                cluster.note("MultiAppend@" + id);
+                return maxBatchVersion == 0
+                        ? super.multiAppend(responses)
+                        : appends.shared((ServerCallStreamObserver<MultiAppendResponse>) responses);
             }
         }
     }

@@ -12,8 +12,11 @@ import io.grpc.protobuf.ProtoUtils;
 import io.grpc.protobuf.StatusProto;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Outcome;
+import io.quorate.v1.LaneRefusal;
+import io.quorate.v1.RefusalDetail;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -37,6 +40,7 @@ public record Failure(
         Map<String, String> metadata,
         long retryAfterNanos) {
     private static final String DOMAIN = "quorate";
+    private static final long LONGEST_PAUSE_SECONDS = 60;
     private static final Metadata.Key<com.google.rpc.Status> DETAILS = Metadata.Key.of(
             "grpc-status-details-bin", ProtoUtils.metadataMarshaller(com.google.rpc.Status.getDefaultInstance()));
 
@@ -108,7 +112,7 @@ public record Failure(
                 } else if (detail.is(RetryInfo.class)) {
                     com.google.protobuf.Duration delay =
                             detail.unpack(RetryInfo.class).getRetryDelay();
-                    long seconds = Math.max(0, Math.min(60, delay.getSeconds()));
+                    long seconds = Math.max(0, Math.min(LONGEST_PAUSE_SECONDS, delay.getSeconds()));
                     retryAfterNanos = seconds * 1_000_000_000L + Math.max(0, delay.getNanos());
                 }
             }
@@ -125,6 +129,14 @@ public record Failure(
                     retryAfterNanos);
         }
         return new Failure(reasonOf(status.getCode()), describe(status), false, isNeverSent(status), Map.of(), 0);
+    }
+
+    /** The refusal of one lane of a stream. */
+    public static Failure of(LaneRefusal refusal) {
+        Map<String, String> metadata = new HashMap<>();
+        refusal.getMetadataList().forEach(detail -> metadata.put(detail.getKey(), detail.getValue()));
+        long millis = Math.max(0, Math.min(LONGEST_PAUSE_SECONDS * 1_000, refusal.getRetryAfterMs()));
+        return new Failure(refusal.getReason(), refusal.getMessage(), true, false, metadata, millis * 1_000_000);
     }
 
     /** Reads the details directly: StatusProto throws if a proxy has changed the status beside them. */
@@ -152,6 +164,9 @@ public record Failure(
                 .build();
         StatusRuntimeException received = StatusProto.toStatusRuntimeException(refusal);
         of(received.getStatus(), received.getTrailers());
+        of(LaneRefusal.newBuilder()
+                .addMetadata(RefusalDetail.getDefaultInstance())
+                .build());
     }
 
     /** A refusal that the client decides itself, with the reason that a node would give. */

@@ -147,6 +147,11 @@ public final class NodeConnection {
         lackedAtNanos.put(method.getFullMethodName(), loop.nanoTime());
     }
 
+    /** The node has answered as a newer release would. */
+    public void noteUpgraded() {
+        lackedAtNanos.clear();
+    }
+
     /** Starts an append session: a call that lasts. */
     public <Q, R> ClientCall<Q, R> newSession(MethodDescriptor<Q, R> method) {
         return channels().newSession(method);

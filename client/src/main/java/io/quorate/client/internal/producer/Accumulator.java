@@ -4,7 +4,6 @@ package io.quorate.client.internal.producer;
 import io.quorate.client.Producer;
 import io.quorate.client.internal.net.ClientLoop;
 import io.quorate.wire.BatchHeader;
-import io.quorate.wire.RecordBatchBuilder;
 import io.quorate.wire.RecordHeader;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -21,6 +20,7 @@ final class Accumulator {
     private final ClientLoop loop;
     private final int batchBytes;
     private final BatchLimit limit;
+    private final BatchFormat format;
     private final BufferBudget budget;
     private final ArrayDeque<PendingBatch> full = new ArrayDeque<>();
     private @Nullable PendingBatch open;
@@ -28,16 +28,20 @@ final class Accumulator {
     private long spareBytes;
 
     private int expectedBytes = SMALLEST_BUFFER;
+    /** Read without the monitor, by threads that hold the lock of the budget. */
+    private volatile boolean backedUp;
+
     private boolean closed;
 
     /**
      * @param batchBytes a batch of this size is full
      * @param limit      a single large record may need a batch of up to this size
      */
-    Accumulator(ClientLoop loop, int batchBytes, BatchLimit limit, BufferBudget budget) {
+    Accumulator(ClientLoop loop, int batchBytes, BatchLimit limit, BatchFormat format, BufferBudget budget) {
         this.loop = loop;
         this.batchBytes = batchBytes;
         this.limit = limit;
+        this.format = format;
         this.budget = budget;
     }
 
@@ -52,22 +56,21 @@ final class Accumulator {
             int spread,
             long timestamp,
             byte @Nullable [] key,
-            byte[] value,
+            byte @Nullable [] value,
             List<RecordHeader> headers,
             Producer.Callback callback,
             long reserved) {
-        if (closed) {
-            throw new IllegalStateException("the producer has been closed");
-        }
-        long most = RecordBatchBuilder.maxRecordBytes(key == null ? -1 : key.length, value.length, headers);
+        checkOpen();
+        long most = BatchBytes.maxRecordBytes(key, value, headers);
         int fullAt = Math.min(batchBytes, limit.bytes());
         boolean news = false;
-        if (open != null && (open.sizeBytes() + most > fullAt || open.spread() != spread)) {
+        if (open != null
+                && (open.sizeBytes() + most > fullAt || open.spread() != spread || !suits(open, value == null))) {
             closeOpen(open);
             news = true;
         }
         if (open == null) {
-            open = begin(spread, BatchHeader.BYTES + most);
+            open = begin(spread, BatchHeader.BYTES + most, value == null);
             news = true;
         }
         open.append(timestamp, key, value, headers, callback, reserved);
@@ -78,13 +81,38 @@ final class Accumulator {
         return news;
     }
 
-    private PendingBatch begin(int spread, long needed) {
+    /**
+     * Adds a finished batch. Not to be mixed with single records, which it would overtake.
+     *
+     * @throws IllegalStateException after {@link #close}
+     */
+    synchronized void append(PendingBatch batch) {
+        checkOpen();
+        full.add(batch);
+    }
+
+    private void checkOpen() {
+        if (closed) {
+            throw new IllegalStateException("the producer has been closed");
+        }
+    }
+
+    /** A record without a value needs version 2. If the cluster may refuse that, no other record shares its fate. */
+    private boolean suits(PendingBatch batch, boolean lacksValue) {
+        BatchBytes records = batch.records();
+        return records.lacksValue() == lacksValue || records.version() == BatchHeader.VERSION_2 && format.hasVersion2();
+    }
+
+    private PendingBatch begin(int spread, long needed, boolean lacksValue) {
         // Growing the buffer costs a copy. So it gets the expected size of the batch at once, unless memory is short.
         spareBytes = Math.max(0, expectedBytes - needed);
         if (spareBytes > 0 && !budget.tryAcquireSpare(spareBytes)) {
             spareBytes = 0;
         }
-        return new PendingBatch(spread, (int) Math.min(needed + spareBytes, limit.bytes()), loop.nanoTime());
+        // Version 1 is a few bytes shorter, which a record at the topic's limit may need.
+        int version = needed > limit.bytes() && !lacksValue ? BatchHeader.VERSION : format.version(lacksValue);
+        int capacity = (int) Math.min(needed + spareBytes, limit.bytes());
+        return new PendingBatch(spread, new BatchBytes(format, version, capacity), loop.nanoTime());
     }
 
     /**
@@ -96,12 +124,17 @@ final class Accumulator {
         if (full.isEmpty() && open != null && open.spread() <= widest && (alsoOpen || open.isUrgent())) {
             closeOpen(open);
         }
-        return full.isEmpty() || full.peek().spread() > widest ? null : full.poll();
+        return full.isEmpty() || full.peek().spread() > widest ? null : takeFull();
     }
 
     /** Takes out the next batch if its last record was added at this time or before; null if there is none. */
     synchronized @Nullable PendingBatch pollSealedBy(long nanos) {
-        return full.isEmpty() || full.peek().sealedNanos() - nanos > 0 ? null : full.poll();
+        return full.isEmpty() || full.peek().sealedNanos() - nanos > 0 ? null : takeFull();
+    }
+
+    private PendingBatch takeFull() {
+        backedUp = full.size() > 1;
+        return full.remove();
     }
 
     /** Takes out the next batch of any kind; null if there is none. */
@@ -126,11 +159,13 @@ final class Accumulator {
         }
     }
 
-    /** The open batch must not wait for more records. */
-    synchronized void sendSoon() {
-        if (open != null) {
-            open.sendSoon();
+    /** The open batch must not wait for more records. Returns whether that is news for the sender. */
+    synchronized boolean sendSoon() {
+        if (open == null || open.isUrgent()) {
+            return false;
         }
+        open.sendSoon();
+        return true;
     }
 
     /**
@@ -164,9 +199,9 @@ final class Accumulator {
         return full.isEmpty() && open == null;
     }
 
-    /** Whether the open batch is the only one. */
-    synchronized boolean hasOnlyOpen() {
-        return full.isEmpty() && open != null;
+    /** Whether full batches wait here: the partition takes records more slowly than they come. */
+    boolean isBackedUp() {
+        return backedUp;
     }
 
     /** Accepts no further records. */
@@ -177,6 +212,7 @@ final class Accumulator {
     private void closeOpen(PendingBatch batch) {
         batch.seal(loop.nanoTime());
         full.add(batch);
+        backedUp = true;
         // The unused part of the buffer stays charged to the batch.
         long left = Math.min(spareBytes, batch.capacityBytes() - batch.sizeBytes());
         batch.reserve(left);

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.producer;
 
-import static java.util.Objects.requireNonNull;
-
-import io.quorate.client.Admin.PartitionInfo;
+import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.AppendResult;
 import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateException;
+import io.quorate.client.QuorateException.Kind;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.internal.net.ClientLoop;
 import io.quorate.client.internal.net.Durations;
@@ -16,16 +15,14 @@ import io.quorate.client.internal.net.Futures;
 import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.TopicWatch;
+import io.quorate.client.internal.session.AppendSessions;
 import io.quorate.v1.Topic;
-import io.quorate.wire.BatchHeader;
-import io.quorate.wire.RecordBatch;
-import io.quorate.wire.RecordBatchBuilder;
 import io.quorate.wire.RecordHeader;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -38,20 +35,6 @@ import org.jspecify.annotations.Nullable;
  * {@link PartitionSender} per partition does the rest.
  */
 public final class BatchingProducer implements Producer, TopicWatch.Observer {
-    /** Roughly what a record takes in memory besides its bytes: its place in the batch. */
-    private static final long RECORD_OVERHEAD_BYTES = 16;
-
-    private static final class FutureCallback extends CompletableFuture<AppendResult> implements Callback {
-        @Override
-        public void onCompletion(@Nullable AppendResult result, @Nullable QuorateException error) {
-            if (error == null) {
-                complete(requireNonNull(result));
-            } else {
-                completeExceptionally(error);
-            }
-        }
-    }
-
     /** When keys move to another partition, their new records wait at most this long for the earlier ones. */
     private static final long LONGEST_HOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -66,6 +49,7 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
     private final long groupId;
 
     private final Consumer<BatchingProducer> onClosed;
+    private final Intake intake;
     private final KeylessRecords keyless;
     /** Indexed by partition. An element is null until its partition gets a record. Copied on every change. */
     private volatile @Nullable PartitionSender[] senders = {};
@@ -79,28 +63,33 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
     /** @param onClosed called when it has been closed */
     public BatchingProducer(
             Cluster cluster,
-            String topic,
+            AppendSessions sessions,
+            TopicInfo description,
             ProducerConfig config,
-            List<PartitionInfo> partitions,
+            BatchFormat format,
             int maxBatchBytes,
             Consumer<BatchingProducer> onClosed) {
         this.cluster = cluster;
         this.loop = cluster.loop();
         // No caller waits for these tasks: the senders have their own.
         this.tasks = new LoopTasks(loop, bug -> {});
-        this.topic = topic;
+        this.topic = description.name();
         this.config = config;
-        this.groupId = partitions.get(0).groupId();
+        this.groupId = description.partitions().get(0).groupId();
         this.onClosed = onClosed;
         this.budget = new BufferBudget(config.maxBufferedBytes());
         this.scope = new ProducerScope(
                 cluster,
+                sessions,
                 topic,
                 config,
                 new BatchLimit(maxBatchBytes),
-                new KeySpread(partitions.size()),
+                format,
+                new KeySpread(description.partitions().size()),
                 budget,
-                new DeliveryReports(topic, budget));
+                new DeliveryReports(cluster, topic, budget),
+                new Beat(tasks, config.deliveryTimeout()));
+        this.intake = new Intake(scope, this::sendSoon);
         this.keyless = new KeylessRecords(scope, this::sender);
     }
 
@@ -124,125 +113,85 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
     @Override
     public void send(LogRecord record, Callback callback) {
         checkOpen();
-        byte[] key = record.key().orElse(null);
-        List<RecordHeader> headers = convert(record.headers());
-        if (headers.size() > RecordBatch.MAX_HEADERS) {
-            refuse(
-                    callback,
-                    "INVALID_ARGUMENT",
-                    "a record has " + headers.size() + " headers; at most " + RecordBatch.MAX_HEADERS + " are allowed",
-                    false);
-            return;
-        }
-        byte[] value = record.value();
-        long most = RecordBatchBuilder.maxRecordBytes(key == null ? -1 : key.length, value.length, headers);
-        if (most > scope.limit().bytes() - BatchHeader.BYTES && !fits(callback, key, value, headers)) {
-            return;
-        }
-        long reserved = most + RECORD_OVERHEAD_BYTES;
-        if (!budget.tryAcquire(reserved) && !waitForRoom(callback, reserved)) {
-            return;
-        }
-        long timestamp = record.timestampMillis() < 0 ? System.currentTimeMillis() : record.timestampMillis();
         try {
-            add(timestamp, key, value, headers, callback, reserved);
+            add(record, callback);
+        } catch (QuorateException e) {
+            refuse(callback, 1, e);
+        }
+    }
+
+    private void add(LogRecord record, Callback callback) {
+        byte[] key = record.key().orElse(null);
+        List<RecordHeader> headers = Intake.headers(record);
+        long reserved = intake.measure(key, record.value(), headers);
+        int partitions = scope.spread().partitions();
+        PartitionSender sender = senderOf(key, partitions);
+        boolean shared = partitions > 1 && config.partition().isEmpty();
+        intake.reserve(reserved, shared && sender != null ? sender.accumulator() : null);
+        if (partitions != scope.spread().partitions()) {
+            // The topic has grown while this thread waited for room.
+            partitions = scope.spread().partitions();
+            sender = senderOf(key, partitions);
+        }
+        long timestamp = Intake.timestamp(record);
+        try {
+            if (sender == null) {
+                if (keyless.accumulator()
+                        .append(PendingBatch.ANYWHERE, timestamp, null, record.value(), headers, callback, reserved)) {
+                    keyless.wake();
+                }
+            } else if (sender.accumulator()
+                    .append(partitions, timestamp, key, record.value(), headers, callback, reserved)) {
+                sender.wake();
+            }
         } catch (IllegalStateException e) {
             budget.release(reserved);
             throw e;
         }
     }
 
-    private void add(
-            long timestamp,
-            byte @Nullable [] key,
-            byte[] value,
-            List<RecordHeader> headers,
-            Callback callback,
-            long reserved) {
-        int partitions = scope.spread().partitions();
-        if (key == null && partitions > 1 && config.partition().isEmpty()) {
-            if (keyless.accumulator()
-                    .append(PendingBatch.ANYWHERE, timestamp, null, value, headers, callback, reserved)) {
-                keyless.wake();
-            }
-            return;
-        }
+    /** Null if the record may go to any partition. */
+    private @Nullable PartitionSender senderOf(byte @Nullable [] key, int partitions) {
         // With one partition there is one order for all records, with and without a key.
-        int partition = config.partition().orElseGet(() -> key == null ? 0 : Partitioner.partition(key, partitions));
-        PartitionSender sender = sender(partition);
-        if (sender.accumulator().append(partitions, timestamp, key, value, headers, callback, reserved)) {
-            sender.wake();
+        if (partitions == 1 || config.partition().isPresent()) {
+            return sender(config.partition().orElse(0));
         }
+        return key == null ? null : sender(Partitioner.partition(key, partitions));
     }
 
-    private static List<RecordHeader> convert(List<LogRecord.Header> headers) {
-        if (headers.isEmpty()) {
-            return List.of();
-        }
-        List<RecordHeader> converted = new ArrayList<>(headers.size());
-        for (LogRecord.Header header : headers) {
-            converted.add(new RecordHeader(header.name(), header.value()));
-        }
-        return converted;
-    }
-
-    private boolean fits(Callback callback, byte @Nullable [] key, byte[] value, List<RecordHeader> headers) {
-        long bytes = RecordBatchBuilder.batchBytes(key, value, headers);
-        int maxBatchBytes = scope.limit().bytes();
-        if (bytes <= maxBatchBytes) {
-            return true;
-        }
-        refuse(
-                callback,
-                "RECORD_TOO_LARGE",
-                "a record for '" + topic + "' needs a batch of " + bytes + " bytes; at most " + maxBatchBytes
-                        + " are allowed; split it, or raise the topic's limit on batches",
-                false);
-        return false;
-    }
-
-    private boolean waitForRoom(Callback callback, long bytes) {
-        if (loop.isCurrent()) {
-            refuse(
-                    callback,
-                    "OVERLOADED",
-                    "the producer's buffer of " + budget.limit()
-                            + " bytes is full, and a callback cannot wait for room",
-                    true);
-            return false;
-        }
-        sendSoon();
+    /** Sends records to the configured partition, as one batch. The callback hears the result of the first record. */
+    void sendWhole(List<LogRecord> records, OptionalLong expectedNextOffset, Callback callback) {
+        checkOpen();
+        PartitionSender sender = sender(config.partition().orElseThrow());
         try {
-            if (budget.acquire(bytes, scope.deliveryNanos())) {
-                return true;
-            }
-        } catch (InterruptedException e) {
-            throw Futures.interrupted(e, Outcome.NOT_APPLIED);
+            sender.accumulator().append(intake.whole(records, expectedNextOffset, callback));
+            sender.wake();
+        } catch (QuorateException e) {
+            refuse(callback, records.size(), e);
         }
-        refuse(
-                callback,
-                "DEADLINE_EXCEEDED",
-                "the producer's buffer of " + budget.limit() + " bytes was full for "
-                        + Durations.millis(config.deliveryTimeout()) + " ms: the cluster is slower than the producer",
-                true);
-        return false;
     }
 
     /** The buffer is full, so no batch may wait for more records. */
     private void sendSoon() {
-        keyless.accumulator().sendSoon();
-        keyless.wake();
-        for (PartitionSender sender : started()) {
-            sender.accumulator().sendSoon();
-            sender.wake();
+        if (keyless.accumulator().sendSoon()) {
+            keyless.wake();
+        }
+        for (PartitionSender sender : senders) {
+            if (sender != null && sender.accumulator().sendSoon()) {
+                sender.wake();
+            }
         }
     }
 
-    private void refuse(Callback callback, String reason, String message, boolean retriable) {
-        tasks.execute(() -> scope.reports().refuse(callback, reason, message, retriable));
+    /** An interrupt is for the calling thread. Every other refusal goes to the callback. */
+    private void refuse(Callback callback, int records, QuorateException refusal) {
+        if (refusal.kind() == Kind.INTERRUPTED) {
+            throw refusal;
+        }
+        tasks.execute(() -> scope.reports().refuse(callback, records, refusal));
     }
 
-    private PartitionSender sender(int partition) {
+    PartitionSender sender(int partition) {
         PartitionSender[] all = senders;
         return partition < all.length && all[partition] != null ? all[partition] : newSender(partition);
     }
@@ -373,6 +322,7 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
     public void stop() {
         closed = true;
         budget.close();
+        scope.beat().stop();
         cluster.watch(topic).remove(this);
         StringJoiner leftovers = new StringJoiner(", ");
         addLeftover(leftovers, keyless.close(), topic);

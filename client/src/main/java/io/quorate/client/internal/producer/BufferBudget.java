@@ -4,6 +4,7 @@ package io.quorate.client.internal.producer;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 
 /**
  * Limits the memory of a producer. Taking memory costs one atomic addition in the common case. Only a thread that finds
@@ -28,8 +29,14 @@ final class BufferBudget {
 
     /** Takes the bytes if there is room now. */
     boolean tryAcquire(long bytes) {
+        return tryAcquire(bytes, false);
+    }
+
+    /** @param modest whether the last quarter of the memory is to be left to others */
+    boolean tryAcquire(long bytes, boolean modest) {
+        long ceiling = modest ? limit - limit / 4 : limit;
         long current = used.get();
-        while (current == 0 || current + bytes <= limit) {
+        while (current == 0 || current + bytes <= ceiling) {
             if (used.compareAndSet(current, current + bytes)) {
                 return true;
             }
@@ -56,11 +63,12 @@ final class BufferBudget {
     /**
      * Waits for room.
      *
+     * @param modest as for {@link #tryAcquire(long, boolean)}; asked again whenever memory is released
      * @return false if there was none in time
      * @throws IllegalStateException if the producer was closed meanwhile
      */
     @SuppressWarnings("NonAtomicVolatileUpdate") // the lock is held
-    boolean acquire(long bytes, long timeoutNanos) throws InterruptedException {
+    boolean acquire(long bytes, BooleanSupplier modest, long timeoutNanos) throws InterruptedException {
         lock.lockInterruptibly();
         waiting++;
         try {
@@ -69,7 +77,7 @@ final class BufferBudget {
                 if (closed) {
                     throw new IllegalStateException("the producer has been closed");
                 }
-                if (tryAcquire(bytes)) {
+                if (tryAcquire(bytes, modest.getAsBoolean())) {
                     return true;
                 }
                 if (remaining <= 0) {

@@ -6,6 +6,7 @@ import io.quorate.client.Producer;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.internal.net.Failure;
+import io.quorate.client.internal.route.Cluster;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -16,10 +17,12 @@ import org.slf4j.LoggerFactory;
 final class DeliveryReports {
     private static final Logger LOG = LoggerFactory.getLogger(DeliveryReports.class);
 
+    private final Cluster cluster;
     private final String topic;
     private final BufferBudget budget;
 
-    DeliveryReports(String topic, BufferBudget budget) {
+    DeliveryReports(Cluster cluster, String topic, BufferBudget budget) {
+        this.cluster = cluster;
         this.topic = topic;
         this.budget = budget;
     }
@@ -29,7 +32,10 @@ final class DeliveryReports {
         if (batch.isReported()) {
             return;
         }
-        int count = batch.recordCount();
+        long latencyNanos = cluster.loop().nanoTime() - batch.createdNanos();
+        cluster.metrics()
+                .onAppended(topic, partition, batch.recordCount(), batch.sizeBytes(), batch.sentBytes(), latencyNanos);
+        int count = batch.callbackCount();
         for (int i = 0; i < count; i++) {
             call(batch.callback(i), new AppendResult(partition, baseOffset + i, generation), null);
         }
@@ -47,7 +53,8 @@ final class DeliveryReports {
         if (batch.isReported()) {
             return;
         }
-        for (int i = 0; i < batch.recordCount(); i++) {
+        cluster.metrics().onAppendFailed(topic, batch.recordCount(), error);
+        for (int i = 0; i < batch.callbackCount(); i++) {
             call(batch.callback(i), null, error);
         }
         batch.reported();
@@ -58,9 +65,10 @@ final class DeliveryReports {
         budget.release(batch.reservedBytes());
     }
 
-    /** Refuses a record that is in no batch. */
-    void refuse(Producer.Callback callback, String reason, String message, boolean retriable) {
-        call(callback, null, new QuorateException(reason, message, retriable, Outcome.NOT_APPLIED, null));
+    /** Refuses records that are in no batch. */
+    void refuse(Producer.Callback callback, int records, QuorateException error) {
+        cluster.metrics().onAppendFailed(topic, records, error);
+        call(callback, null, error);
     }
 
     /**

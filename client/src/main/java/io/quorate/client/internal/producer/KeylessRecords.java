@@ -20,16 +20,23 @@ import java.util.function.IntFunction;
  * <p>A partition gets a batch only when it has an open session and room, and the partitions take turns. So a partition
  * without a leader, or with full disks, holds no record up.
  */
-final class KeylessRecords implements PartitionSender.Keyless {
+final class KeylessRecords implements PartitionSender.Keyless, Beat.Part {
+    /** Each round of opening sessions reaches this many times as far as the one before. */
+    private static final int OPENING_GROWTH = 8;
+    /** Among many partitions one is always idle. So batches wait for more records when this many others are busy. */
+    private static final int EAGER_PARTITIONS = 16;
+
     private final ProducerScope scope;
     private final ClientLoop loop;
     private final LoopTasks tasks;
     private final Accumulator waiting;
     private final IntFunction<PartitionSender> senders;
     private final AtomicBoolean woken = new AtomicBoolean();
-    private Optional<Future<?>> beat = Optional.empty();
     private Optional<Future<?>> lingerTimer = Optional.empty();
     private int turn;
+    /** The partitions below this one have been asked to open their sessions. */
+    private int sought;
+
     private boolean distributing;
 
     /** @param senders returns the sender of a partition, and creates it if needed */
@@ -73,8 +80,8 @@ final class KeylessRecords implements PartitionSender.Keyless {
         } finally {
             distributing = false;
         }
-        if (!waiting.isEmpty() && beat.isEmpty()) {
-            beat = Optional.of(tasks.schedule(scope.beatNanos(), this::onBeat));
+        if (!waiting.isEmpty()) {
+            scope.beat().request(this);
         }
     }
 
@@ -107,11 +114,25 @@ final class KeylessRecords implements PartitionSender.Keyless {
             }
             allStalled = false;
             if (!sender.isOpen()) {
-                sender.seek();
+                seekFrom(sender, partitions);
                 return Optional.empty();
             }
         }
         return allStalled ? anyStalled(partitions) : Optional.empty();
+    }
+
+    /**
+     * Opens the session of this partition, and those of the next ones with it. One by one, each partition would cost a
+     * round trip, and each dead one the time until it counts as stalled. A producer of one batch opens one session.
+     */
+    private void seekFrom(PartitionSender first, int partitions) {
+        first.seek();
+        if (first.partition() >= sought) {
+            sought = Math.min(partitions, OPENING_GROWTH * first.partition() + 1);
+            for (int next = first.partition() + 1; next < sought; next++) {
+                senders.apply(next).seek();
+            }
+        }
     }
 
     /** All partitions are stalled. One that has a session gets the batch anyway, and the others try to open theirs. */
@@ -130,7 +151,10 @@ final class KeylessRecords implements PartitionSender.Keyless {
 
     private boolean mayTakeOpen(PartitionSender taker) {
         OptionalLong oldest = waiting.oldestNanos();
-        return taker.isIdle() || oldest.isPresent() && scope.hasLingered(oldest.getAsLong());
+        int partitions = scope.spread().partitions();
+        int earlier = Math.floorMod(taker.partition() - Math.min(partitions, EAGER_PARTITIONS), partitions);
+        return taker.isIdle() && senders.apply(earlier).isIdle()
+                || oldest.isPresent() && scope.hasLingered(oldest.getAsLong());
     }
 
     private void scheduleLinger() {
@@ -142,8 +166,13 @@ final class KeylessRecords implements PartitionSender.Keyless {
         }
     }
 
-    private void onBeat() {
-        beat = Optional.empty();
+    @Override
+    public LoopTasks tasks() {
+        return tasks;
+    }
+
+    @Override
+    public void onBeat() {
         long now = loop.nanoTime();
         waiting.sealIfBegunBy(now - scope.openNanos());
         long dueBy = now - scope.deliveryNanos();
@@ -180,7 +209,6 @@ final class KeylessRecords implements PartitionSender.Keyless {
     /** Stops distributing. The remaining records fail. Returns their number. */
     long close() {
         waiting.close();
-        beat.ifPresent(timer -> timer.cancel(false));
         lingerTimer.ifPresent(timer -> timer.cancel(false));
         return failAll(new QuorateException(
                 "DEADLINE_EXCEEDED",

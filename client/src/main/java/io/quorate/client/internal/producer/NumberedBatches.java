@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.producer;
 
+import io.quorate.client.ProducerConfig.Identity;
 import io.quorate.client.internal.producer.PendingBatch.Fate;
+import io.quorate.v1.AppendSessionBatch;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -26,15 +29,24 @@ import org.jspecify.annotations.Nullable;
  */
 final class NumberedBatches {
     private static final SecureRandom PRODUCER_IDS = new SecureRandom();
+    /** A node refuses a batch of a session that has this much under way. */
+    private static final long WINDOW_BYTES = 8 << 20;
 
     private final ArrayDeque<PendingBatch> sent = new ArrayDeque<>();
     private final ArrayDeque<PendingBatch> unsent = new ArrayDeque<>();
-    private long producerId = newProducerId();
+    private final int epoch;
+    private long producerId;
+    private long sentBytes;
     private long nextSequence;
     private long nextRequestId = 1;
 
+    NumberedBatches(Optional<Identity> identity) {
+        this.producerId = identity.map(Identity::producerId).orElseGet(NumberedBatches::newProducerId);
+        this.epoch = identity.map(Identity::epoch).orElse(0);
+    }
+
     private static long newProducerId() {
-        long id = PRODUCER_IDS.nextLong();
+        long id = PRODUCER_IDS.nextLong() & Long.MAX_VALUE;
         return id == 0 ? newProducerId() : id;
     }
 
@@ -76,39 +88,49 @@ final class NumberedBatches {
         return all;
     }
 
-    /** Adds a new batch behind the others. Divides it if it is larger than {@code maxBytes}. */
-    void add(PendingBatch batch, int maxBytes) {
-        for (PendingBatch part : batch.split(maxBytes)) {
-            number(part);
-            unsent.add(part);
-        }
+    /** Adds a new batch behind the others. */
+    void add(PendingBatch batch) {
+        number(batch);
+        unsent.add(batch);
     }
 
     private void number(PendingBatch batch) {
-        batch.number(producerId, nextSequence);
+        batch.number(producerId, epoch, nextSequence);
         nextSequence += batch.recordCount();
     }
 
-    /** Returns the next batch, which then counts as under way; null if there is none. */
-    @Nullable
-    PendingBatch send() {
-        PendingBatch batch = unsent.poll();
-        if (batch != null) {
-            batch.sentAs(nextRequestId++);
-            sent.add(batch);
+    /** Whether one more batch would fit into a window of this many. */
+    boolean hasRoom(int window) {
+        return sent.size() + unsent.size() < window && sentBytes < WINDOW_BYTES;
+    }
+
+    /** Whether there is a next batch, and room for it. A conditional one travels alone, since it may well be refused. */
+    boolean maySend(int window) {
+        if (unsent.isEmpty() || sent.size() >= window || sentBytes >= WINDOW_BYTES) {
+            return false;
         }
-        return batch;
+        return sent.isEmpty()
+                || sent.element().expectedNextOffset().isEmpty()
+                        && firstUnsent().expectedNextOffset().isEmpty();
     }
 
-    /** The request that is to be answered next; 0: none. */
-    long dueRequestId() {
-        return sent.isEmpty() ? 0 : sent.peek().requestId();
+    /** Returns the message for the next batch, which then counts as under way. */
+    AppendSessionBatch send() {
+        AppendSessionBatch message = firstUnsent().sendAs(nextRequestId++);
+        sentBytes += firstUnsent().sentBytes();
+        sent.add(unsent.remove());
+        return message;
     }
 
-    /** Takes out the oldest batch under way; null if it has another request id. */
+    /** The batch that is to be answered next; null if none is under way. */
     @Nullable
-    PendingBatch pollAnswered(long requestId) {
-        return dueRequestId() == requestId ? sent.poll() : null;
+    PendingBatch due() {
+        return sent.peek();
+    }
+
+    /** Takes out the oldest batch under way. */
+    void removeDue() {
+        sentBytes -= sent.remove().sentBytes();
     }
 
     /** Takes out the next batch to be sent. There must be one. */
@@ -127,6 +149,7 @@ final class NumberedBatches {
 
     /** The session is over: batches that were under way are to be sent again, before all others. */
     void takeBack() {
+        sentBytes = 0;
         while (!sent.isEmpty()) {
             unsent.addFirst(sent.pollLast());
         }
@@ -142,7 +165,7 @@ final class NumberedBatches {
             long sequence = batch.baseSequence();
             for (PendingBatch part : batch.split(maxBytes)) {
                 if (part != batch) {
-                    part.number(producerId, sequence);
+                    part.number(producerId, epoch, sequence);
                     part.inherit(batch);
                 }
                 sequence += part.recordCount();
@@ -169,7 +192,12 @@ final class NumberedBatches {
     /** Gives all batches a new producer id, and sequences from 0. They must surely be in no log. */
     void renewProducer() {
         producerId = newProducerId();
-        nextSequence = 0;
+        renumberFrom(0);
+    }
+
+    /** Gives all batches sequences from this one on. No copy of them may be in a log, or on its way there. */
+    void renumberFrom(long sequence) {
+        nextSequence = sequence;
         unsent.forEach(this::number);
     }
 }

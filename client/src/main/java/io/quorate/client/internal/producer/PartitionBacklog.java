@@ -7,26 +7,32 @@ import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.client.internal.producer.PendingBatch.Fate;
+import io.quorate.client.internal.session.AppendSession;
+import io.quorate.v1.AppendResult;
+import io.quorate.wire.BatchHeader;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The batches of one partition that have no result yet. Decides what becomes of each when a session ends, a batch is
- * refused, or its time is up. Loop only, except the accumulator.
+ * The batches of one partition that have no result yet. Decides which one is sent next, and fails those whose time is
+ * up. {@link Refusals} decides about those that a node does not take. Loop only, except the accumulator.
  *
- * <p>When a batch fails for good, its sequence numbers leave a gap, and the partition accepts no later batch of this
- * producer id. The remaining batches then get a new producer id. That is safe only if they surely are not in the log,
- * since the partition could not recognise a repetition.
- *
- * <p>So a batch that may be in the log is still sent after its time is up, as long as a later batch has time left. Its
- * callers have already been told that the outcome is unknown.
+ * <p>A batch that may be in the log is still sent after its time is up, as long as a later batch depends on its
+ * sequence. Its callers have already been told that the outcome is unknown.
  */
 final class PartitionBacklog {
-    /** Explains why the partition accepts nothing at the moment. */
-    interface Trouble {
-        /** A readable explanation. */
+    /** Sends the batches. */
+    interface Owner {
+        /** Reports bugs. */
+        LoopTasks tasks();
+
+        /** A batch has become ready to be sent. */
+        void wake();
+
+        /** Explains why the partition accepts nothing at the moment. */
         String describeTrouble();
 
         /** The last refusal by a node, if no batch was acknowledged since. */
@@ -37,22 +43,20 @@ final class PartitionBacklog {
         QuorateException of(PendingBatch batch);
     }
 
-    private static final int OUT_OF_SEQUENCE_TRIES = 3;
-
     private final ProducerScope scope;
     private final int partition;
-    private final Trouble trouble;
+    private final Owner owner;
     private final Accumulator accumulator;
-    private final NumberedBatches batches = new NumberedBatches();
-    private int outOfSequence;
-    /** After a refusal: sends one batch at a time, to find the one that is refused. */
-    private boolean isolating;
+    private final NumberedBatches batches;
+    private final Refusals refusals;
 
-    PartitionBacklog(ProducerScope scope, int partition, Trouble trouble) {
+    PartitionBacklog(ProducerScope scope, int partition, Owner owner) {
         this.scope = scope;
         this.partition = partition;
-        this.trouble = trouble;
+        this.owner = owner;
         this.accumulator = scope.newAccumulator();
+        this.batches = new NumberedBatches(scope.config().identity());
+        this.refusals = new Refusals(scope, partition, batches);
     }
 
     /** Records are added here. Any thread. */
@@ -69,143 +73,137 @@ final class PartitionBacklog {
         return batches.sent();
     }
 
-    /** Whether another batch of records without a key would be sent at once. */
+    /** Whether no batch is under way, or about to be. */
+    boolean isIdle() {
+        return batches.isEmpty();
+    }
+
+    /** Whether another batch would be sent without waiting for an answer. */
     boolean hasRoom() {
-        return batches.sent() < window() && batches.unsent() == 0 && !isolating;
+        return batches.hasRoom(window());
     }
 
     private int window() {
-        return isolating ? 1 : scope.config().maxInflightBatches();
+        return refusals.isOneAtATime() ? 1 : scope.config().maxInflightBatches();
     }
 
-    /** Adds a batch of records without a key. */
+    /** Adds a batch behind the others. Divides it if it is larger than the topic allows. */
     void add(PendingBatch batch) {
-        batches.add(batch, scope.limit().bytes());
+        for (PendingBatch part : batch.split(scope.limit().bytes())) {
+            batches.add(part);
+            prepare(part);
+        }
     }
 
-    /** Returns the next batch, which then counts as under way; null if there is none, or no room for it. */
-    @Nullable
-    PendingBatch send() {
-        if (batches.sent() >= window()) {
-            return null;
-        }
-        if (batches.unsent() == 0) {
+    private boolean prepare(PendingBatch batch) {
+        return batch.records().prepare(scope.cluster().loop(), owner.tasks(), owner::wake);
+    }
+
+    /** Sends all batches that may be sent now. The session must be opened. */
+    void sendTo(AppendSession session) {
+        do {
+            fillWindow();
+        } while (batches.maySend(window()) && sendFirst(session));
+    }
+
+    /** Takes batches ahead of their turn, so that they are compressed side by side. */
+    private void fillWindow() {
+        while (hasRoom()) {
             PendingBatch next = accumulator.poll(mayTakeOpen(), scope.spread().settled());
-            if (next != null) {
-                add(next);
+            if (next == null) {
+                return;
             }
+            add(next);
         }
-        return batches.send();
+    }
+
+    /** Returns whether the first unsent batch was sent. */
+    private boolean sendFirst(AppendSession session) {
+        PendingBatch batch = batches.firstUnsent();
+        if (!prepare(batch) || !adapt(batch, session)) {
+            return false;
+        }
+        if (batch.requestId() != 0) {
+            scope.cluster().metrics().onAppendRetried(scope.topic(), partition, batch.recordCount());
+        }
+        session.send(batches.send());
+        return true;
+    }
+
+    /** Gives the batch a form that the session's node understands. Returns false if it has none. */
+    private boolean adapt(PendingBatch batch, AppendSession session) {
+        if (session.maxBatchVersion() >= BatchHeader.VERSION_2) {
+            return true;
+        }
+        boolean conditionIgnored =
+                session.maxBatchVersion() == 0 && batch.expectedNextOffset().isPresent();
+        if (!conditionIgnored && !batch.records().lacksValue()) {
+            batch.useVersion1();
+            return true;
+        }
+        // If another leader has taken version 2, this one is about to learn of the feature, and the batch waits.
+        if (batches.sent() == 0 && !scope.format().hasVersion2()) {
+            String feature = conditionIgnored ? "conditional appends" : "records without a value";
+            refusals.refuseFirst(Failure.refusal(
+                    "FEATURE_NOT_ENABLED",
+                    session.node().address() + " does not take " + feature + " yet; upgrade all nodes of the cluster"));
+            owner.wake();
+        }
+        return false;
     }
 
     /** Whether to send a batch that could still take more records. */
     private boolean mayTakeOpen() {
         OptionalLong oldest = accumulator.oldestNanos();
-        return batches.sent() == 0 || oldest.isPresent() && scope.hasLingered(oldest.getAsLong());
+        return isIdle() || oldest.isPresent() && scope.hasLingered(oldest.getAsLong());
     }
 
     /** When the batch was begun that could be sent, but waits for more records; empty if there is none. */
     OptionalLong lingeringSince() {
-        boolean room = batches.sent() < window() && batches.unsent() == 0;
-        return room ? accumulator.oldestNanos() : OptionalLong.empty();
+        return hasRoom() ? accumulator.oldestNanos() : OptionalLong.empty();
     }
 
     /**
      * The oldest batch under way was acknowledged.
      *
-     * @return the problem, if this request was not the next one to be answered; else empty
+     * @return the failure with which the session must end, if the result is not about this batch; else empty
      */
-    Optional<String> acknowledge(long requestId, long baseOffset, long generation) {
-        long due = batches.dueRequestId();
-        PendingBatch answered = batches.pollAnswered(requestId);
-        if (answered == null) {
-            return Optional.of(
-                    "request " + requestId + ", though " + (due == 0 ? "none" : "request " + due) + " was due");
+    Optional<Failure> acknowledge(AppendSession session, AppendResult result) {
+        PendingBatch due = batches.due();
+        if (due == null || due.requestId() != result.getRequestId()) {
+            return Optional.of(Failure.local(
+                    "INTERNAL",
+                    session.node().address() + " answered request " + result.getRequestId() + ", though "
+                            + (due == null ? "none" : "request " + due.requestId()) + " was due"));
         }
-        outOfSequence = 0;
-        isolating = isolating && !batches.isEmpty();
-        scope.reports().acknowledge(answered, partition, baseOffset, generation);
+        if (hasIdentity() && result.getDuplicate() && !due.mayBeAt(result.getBaseOffset())) {
+            // The node takes another writer's records for these, which are not in the log.
+            return Optional.of(refusals.epochInUse());
+        }
+        batches.removeDue();
+        refusals.onAcknowledged();
+        scope.reports().acknowledge(due, partition, result.getBaseOffset(), result.getGeneration());
         return Optional.empty();
     }
 
-    /**
-     * The session is over. Batches that were under way are sent again, unless the node refused them for good.
-     *
-     * @param opened     whether the node had agreed to take batches
-     * @param nextOffset no batch of the session is in the log at a lower offset
-     */
-    void sessionEnded(Failure failure, boolean opened, long nextOffset) {
-        int concerned = batches.sent();
-        markFates(failure, concerned, opened, nextOffset);
-        batches.takeBack();
-        if (concerned > 0) {
-            settleRefusal(failure, concerned);
+    private boolean hasIdentity() {
+        return scope.config().identity().isPresent();
+    }
+
+    /** The session is over. Batches that were under way are sent again, unless the node refused them for good. */
+    void sessionEnded(AppendSession session, Failure failure) {
+        if (session.isOpened()) {
+            refusals.onSessionEnded(failure, session.nextOffset());
+        } else if (!failure.isRetriable() && !failure.isGone()) {
+            failAll(failure);
         }
     }
 
-    private void markFates(Failure failure, int concerned, boolean opened, long nextOffset) {
-        // Answers come in order. If one batch was under way, the refusal is about this batch.
-        boolean thisOneRefused = concerned == 1 && !failure.isGone();
-        boolean noneTaken = failure.isSureRefusal() && (thisOneRefused || !opened);
-        if (!noneTaken && !failure.is("UNKNOWN_PRODUCER")) {
-            batches.doubtSent(failure.isRefusalOfBatch() ? Fate.IN_REFUSED_SESSION : Fate.UNCERTAIN, nextOffset);
-        }
-    }
-
-    private void settleRefusal(Failure failure, int concerned) {
-        if (failure.is("UNKNOWN_PRODUCER")) {
-            if (batches.firstUnsent().fate() == Fate.UNCERTAIN) {
-                failHead(failure);
-            }
-            renewProducer();
-            return;
-        }
-        if (failure.is("OUT_OF_SEQUENCE") && ++outOfSequence < OUT_OF_SEQUENCE_TRIES) {
-            return;
-        }
-        if (failure.isRetriable() || failure.isGone()) {
-            // Whether the partition has really gone is decided by the route: this node may just not know it yet.
-            return;
-        }
-        if (failure.is("RECORD_TOO_LARGE") && fitTo(failure.number("limit_bytes"))) {
-            return;
-        }
-        if (concerned > 1) {
-            isolating = true;
-            return;
-        }
-        failHead(failure);
-        renewProducer();
-    }
-
-    /** The topic now accepts only smaller batches. Returns whether any batch could be divided to fit. */
-    private boolean fitTo(OptionalLong limit) {
-        int bytes = (int) Math.min(limit.orElse(0), Integer.MAX_VALUE);
-        boolean smaller = bytes > 0 && batches.all().stream().anyMatch(batch -> batch.canBeSplitTo(bytes));
-        if (smaller) {
-            scope.limit().set(bytes);
-            batches.splitLarger(bytes);
-        }
-        return smaller;
-    }
-
-    private void failHead(Failure failure) {
-        PendingBatch head = batches.removeUnsent();
-        // This refusal proves that it is not in the log, unless an earlier leader may have taken it.
-        Outcome known = head.fate() == Fate.UNCERTAIN ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
-        scope.reports().fail(head, failure.toException(describe(head), known));
-        while (batches.unsent() > 0 && batches.firstUnsent().fate() == Fate.UNCERTAIN) {
-            PendingBatch next = batches.removeUnsent();
-            String what = describe(next) + " has an unknown outcome because an earlier batch was refused";
-            scope.reports().fail(next, failure.toException(what, Outcome.UNKNOWN));
-        }
-    }
-
-    /** The remaining batches surely are not in the log. They get a new producer id, and sequences from 0. */
-    private void renewProducer() {
-        batches.renewProducer();
-        outOfSequence = 0;
-        isolating = false;
+    /** Fails the waiting records if the producer can append no more to this partition. Returns whether that is so. */
+    boolean failIfStopped() {
+        Optional<Failure> stop = refusals.stoppedBy();
+        stop.ifPresent(failure -> failEach(batch -> failure.toException(describe(batch), Outcome.NOT_APPLIED)));
+        return stop.isPresent();
     }
 
     /** Takes out the last batches without a key that surely are not in this log. Another partition may get them. */
@@ -241,7 +239,8 @@ final class PartitionBacklog {
                 batch = accumulator.pollSealedBy(addedBy)) {
             scope.reports().fail(batch, late(batch, Outcome.NOT_APPLIED));
         }
-        return !doubtful.isEmpty() && doubtful.stream().allMatch(PendingBatch::isReported);
+        // Under a chosen identity, all future batches depend on these sequences.
+        return !hasIdentity() && !doubtful.isEmpty() && doubtful.stream().allMatch(PendingBatch::isReported);
     }
 
     private static boolean isDue(PendingBatch batch, long addedBy) {
@@ -249,26 +248,25 @@ final class PartitionBacklog {
     }
 
     /** Forgets the batches that may be in the log. The others are sent under a new producer id. */
-    void giveUp() {
+    void giveUp(Failure cause) {
         int doubtful = batches.doubtful();
         batches.takeBack();
         for (int i = 0; i < doubtful; i++) {
             scope.reports().forget(batches.removeUnsent());
         }
-        renewProducer();
+        refusals.startAnew(cause);
     }
 
     private QuorateException late(PendingBatch batch, Outcome outcome) {
         return DeliveryReports.late(
                 describe(batch) + " was not acknowledged within "
-                        + Durations.millis(scope.config().deliveryTimeout()) + " ms; " + trouble.describeTrouble(),
+                        + Durations.millis(scope.config().deliveryTimeout()) + " ms; " + owner.describeTrouble(),
                 outcome,
-                trouble.lastRefusal());
+                owner.lastRefusal());
     }
 
     private String describe(PendingBatch batch) {
-        return "append of " + batch.recordCount() + (batch.recordCount() == 1 ? " record to " : " records to ")
-                + scope.topic() + "/" + partition;
+        return scope.describe(batch, partition);
     }
 
     /**
@@ -287,18 +285,20 @@ final class PartitionBacklog {
 
     /** The partition has gone, or belongs to a new topic now. */
     void failAll(Failure failure) {
-        failAll(batch -> failure.toException(describe(batch), outcome(batch)));
+        failEach(batch -> failure.toException(describe(batch), outcome(batch)));
+        refusals.startAnew(failure);
     }
 
     /** A bug in the client prevents all further sending. */
     void failAll(Throwable bug) {
-        failAll(batch -> LoopTasks.exception(describe(batch), bug, outcome(batch)));
+        failEach(batch -> LoopTasks.exception(describe(batch), bug, outcome(batch)));
+        refusals.startAnew(Failure.local("INTERNAL", "a bug in the client: " + bug));
     }
 
     /** Accepts no further records. The remaining ones fail. Returns their number. */
     long close() {
         accumulator.close();
-        return failAll(batch -> new QuorateException(
+        return failEach(batch -> new QuorateException(
                 "DEADLINE_EXCEEDED",
                 describe(batch) + ": the producer was closed before it was acknowledged",
                 true,
@@ -310,15 +310,19 @@ final class PartitionBacklog {
         return batch.fate() == Fate.NOT_SENT ? Outcome.NOT_APPLIED : Outcome.UNKNOWN;
     }
 
-    private long failAll(Cause cause) {
+    private long failEach(Cause cause) {
         batches.doubtSent(Fate.UNCERTAIN, 0);
         batches.takeBack();
-        long records = 0;
+        // Taken out first: a callback may send its record again, and would keep this loop going.
+        List<PendingBatch> all = new ArrayList<>();
         for (PendingBatch batch = next(); batch != null; batch = next()) {
+            all.add(batch);
+        }
+        long records = 0;
+        for (PendingBatch batch : all) {
             records += batch.isReported() ? 0 : batch.recordCount();
             scope.reports().fail(batch, cause.of(batch));
         }
-        renewProducer();
         return records;
     }
 

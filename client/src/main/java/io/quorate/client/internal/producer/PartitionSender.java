@@ -8,6 +8,7 @@ import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.LeaderRoute;
 import io.quorate.client.internal.route.LeaderWatch;
 import io.quorate.client.internal.route.PartitionRoute;
+import io.quorate.client.internal.session.AppendSession;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * Sends the batches of one partition to its leader, in order, until each is acknowledged or has failed. Loop only,
  * except where it says otherwise.
  */
-final class PartitionSender implements AppendStream.Listener, PartitionRoute.Owner, PartitionBacklog.Trouble {
+final class PartitionSender implements AppendSession.Listener, PartitionRoute.Owner, PartitionBacklog.Owner, Beat.Part {
     /** The source of records without a key, which may go to any partition. */
     interface Keyless {
         /** This partition has begun or ceased to accept batches. */
@@ -53,9 +54,8 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
 
     private Optional<LeaderRoute> route = Optional.empty();
     private Optional<LeaderWatch> watch = Optional.empty();
-    private Optional<AppendStream> stream = Optional.empty();
+    private Optional<AppendSession> session = Optional.empty();
     private Optional<Future<?>> lingerTimer = Optional.empty();
-    private Optional<Future<?>> beat = Optional.empty();
     private long lastSignNanos;
     private boolean stalled;
     private boolean closed;
@@ -78,8 +78,14 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
         return backlog.accumulator();
     }
 
-    /** The accumulator has new records. Any thread. */
-    void wake() {
+    /** Sends to this group only, and never to another topic of the same name. */
+    void bind(long groupId) {
+        route().bind(groupId);
+    }
+
+    /** There may be more to send. Any thread. */
+    @Override
+    public void wake() {
         if (!woken.getAndSet(true)) {
             tasks.execute(this::pump);
         }
@@ -88,23 +94,28 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
     /** Sends all batches that may be sent now. */
     void pump() {
         woken.set(false);
-        if (closed || backlog.isEmpty()) {
+        if (isOpen()) {
+            scope.format().onOffer(session.get().maxBatchVersion());
+        }
+        if (closed || backlog.isEmpty() || backlog.failIfStopped()) {
             return;
         }
         startBeat();
-        if (stream.isPresent()) {
-            sendMore(stream.get());
+        if (session.isPresent()) {
+            sendMore(session.get());
         } else {
             route().start();
         }
     }
 
-    private void sendMore(AppendStream open) {
-        for (PendingBatch next = backlog.send(); next != null; next = backlog.send()) {
-            open.send(next);
+    private void sendMore(AppendSession open) {
+        if (open.isOpened()) {
+            backlog.sendTo(open);
+        }
+        if (backlog.sent() > 0 || !open.isOpened()) {
+            watch(open);
         }
         if (backlog.sent() > 0) {
-            watch(open);
             scheduleLinger();
         }
     }
@@ -126,8 +137,8 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
     }
 
     private void broken(Throwable bug) {
-        stream.ifPresent(open -> open.cancel("a bug in the client"));
-        stream = Optional.empty();
+        session.ifPresent(AppendSession::close);
+        session = Optional.empty();
         backlog.failAll(bug);
     }
 
@@ -135,7 +146,7 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
 
     /** Whether a session is open: the leader has agreed to take batches. */
     boolean isOpen() {
-        return stream.isPresent() && stream.get().isOpened();
+        return session.isPresent() && session.get().isOpened();
     }
 
     /** Whether another batch would be sent at once. */
@@ -145,7 +156,7 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
 
     /** Whether no batch is under way. */
     boolean isIdle() {
-        return backlog.sent() == 0;
+        return backlog.isIdle();
     }
 
     /** Whether the partition has accepted nothing for a while, although there was something to send. */
@@ -161,7 +172,7 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
 
     /** Opens a session in advance, for batches that will come. */
     void seek() {
-        if (stream.isEmpty() && !closed) {
+        if (session.isEmpty() && !closed) {
             startBeat();
             route().start();
         }
@@ -169,11 +180,8 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
 
     /** Checks once whether a partition that was skipped accepts batches again. */
     void probe() {
-        if (stalled && stream.isEmpty() && backlog.isEmpty()) {
-            seek();
-            if (stream.isEmpty()) {
-                route().stop();
-            }
+        if (stalled && session.isEmpty() && backlog.isEmpty()) {
+            route().tryKnown();
         }
     }
 
@@ -182,7 +190,7 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
     @Override
     public void onFound(Cluster.Target leader) {
         if (!closed) {
-            stream = Optional.of(AppendStream.open(leader, scope.topic(), partition, tasks, this));
+            session = Optional.of(scope.sessions().open(leader, scope.topic(), partition, this));
             pump();
         }
     }
@@ -199,13 +207,12 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
     }
 
     @Override
-    public void onOpened(AppendStream from) {
+    public void onOpened(AppendSession from) {
+        watch.ifPresent(LeaderWatch::stop);
         if (backlog.isEmpty()) {
             signOfLife();
-        } else {
-            watch(from);
-            watch().sign();
         }
+        pump();
         keyless.onChange();
     }
 
@@ -215,17 +222,16 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
     }
 
     @Override
-    public void onResult(AppendStream from, io.quorate.v1.AppendResult result) {
+    public void onResult(AppendSession from, io.quorate.v1.AppendResult result) {
         signOfLife();
         route().progress();
         // Acknowledged records are in this topic. The next ones in order must not go to another topic of its name.
         route().bind(from.leader().groupId());
         watch.ifPresent(LeaderWatch::sign);
-        Optional<String> problem =
-                backlog.acknowledge(result.getRequestId(), result.getBaseOffset(), result.getGeneration());
+        Optional<Failure> problem = backlog.acknowledge(from, result);
         if (problem.isPresent()) {
-            from.cancel("unexpected result");
-            onEnded(from, Failure.local("INTERNAL", from.node().address() + " answered " + problem.get()));
+            from.close();
+            onEnded(from, problem.get());
             return;
         }
         if (backlog.sent() == 0) {
@@ -236,12 +242,12 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
     }
 
     @Override
-    public void onSignOfLife(AppendStream from) {
+    public void onSignOfLife(AppendSession from) {
         watch.ifPresent(LeaderWatch::stillLeads);
     }
 
     @Override
-    public void onEnded(AppendStream from, Failure failure) {
+    public void onEnded(AppendSession from, Failure failure) {
         LOG.debug(
                 "append session of {}/{} with {} ended: {}",
                 scope.topic(),
@@ -249,7 +255,7 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
                 from.node().address(),
                 failure);
         leave(from, failure);
-        backlog.sessionEnded(failure, from.isOpened(), from.nextOffset());
+        backlog.sessionEnded(from, failure);
         if (!failure.isRefusalOfBatch()) {
             stalled = true;
             keyless.putBack(backlog.withdraw());
@@ -258,15 +264,20 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
         keyless.onChange();
     }
 
-    private void leave(AppendStream from, Failure failure) {
-        stream = Optional.empty();
+    private void leave(AppendSession from, Failure failure) {
+        session = Optional.empty();
         watch.ifPresent(LeaderWatch::stop);
-        route().failed(from.leader(), failure);
+        if (failure.is("OFFSET_CONFLICT")) {
+            // The leader has served the request, so the next one needs neither a search nor a pause.
+            route().progress();
+        } else {
+            route().failed(from.leader(), failure);
+        }
     }
 
     private void leaderReplaced() {
-        stream.ifPresent(open -> {
-            open.cancel("another node leads");
+        session.ifPresent(open -> {
+            open.close();
             onEnded(open, Failure.local("UNAVAILABLE", open.node().address() + " has stopped answering"));
         });
     }
@@ -274,33 +285,28 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
     // ---- time
 
     private void startBeat() {
-        if (beat.isEmpty()) {
+        if (scope.beat().request(this)) {
             lastSignNanos = loop.nanoTime();
-            scheduleBeat();
         }
     }
 
-    private void scheduleBeat() {
-        beat = Optional.of(tasks.schedule(scope.beatNanos(), this::onBeat));
-    }
-
-    private void onBeat() {
-        beat = Optional.empty();
+    @Override
+    public void onBeat() {
         long now = loop.nanoTime();
         accumulator().sealIfBegunBy(now - scope.openNanos());
         if (backlog.expire(now - scope.deliveryNanos())) {
-            String why = "no acknowledgement within the delivery timeout";
-            stream.ifPresent(open -> {
-                open.cancel(why);
-                leave(open, Failure.local("DEADLINE_EXCEEDED", why));
+            Failure late = Failure.local("DEADLINE_EXCEEDED", "no acknowledgement within the delivery timeout");
+            session.ifPresent(open -> {
+                open.close();
+                leave(open, late);
             });
-            backlog.giveUp();
+            backlog.giveUp(late);
         }
         if (backlog.isEmpty() && isOpen()) {
             return;
         }
         if (now - lastSignNanos < STALL_NANOS) {
-            scheduleBeat();
+            scope.beat().request(this);
         } else {
             onSilence();
         }
@@ -311,8 +317,9 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
         if (backlog.isEmpty()) {
             // No record waits for this partition, so the nodes need not be asked any longer.
             route().stop();
+            watch.ifPresent(LeaderWatch::stop);
         } else {
-            scheduleBeat();
+            scope.beat().request(this);
         }
         if (!stalled) {
             stalled = true;
@@ -344,18 +351,11 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
     /** Stops sending. The remaining records fail. Returns their number. */
     long close() {
         closed = true;
-        stream.ifPresent(open -> {
-            if (backlog.sent() == 0) {
-                open.finish();
-            } else {
-                open.cancel("closed");
-            }
-        });
-        stream = Optional.empty();
+        session.ifPresent(AppendSession::close);
+        session = Optional.empty();
         route.ifPresent(PartitionRoute::stop);
         watch.ifPresent(LeaderWatch::stop);
         lingerTimer.ifPresent(timer -> timer.cancel(false));
-        beat.ifPresent(timer -> timer.cancel(false));
         return backlog.close();
     }
 
@@ -366,7 +366,7 @@ final class PartitionSender implements AppendStream.Listener, PartitionRoute.Own
         return route.get();
     }
 
-    private void watch(AppendStream open) {
+    private void watch(AppendSession open) {
         watch().start(open.leader().groupId(), open.generation(), this::leaderReplaced);
     }
 

@@ -3,11 +3,8 @@ package io.quorate.client.internal.producer;
 
 import com.google.protobuf.ByteString;
 import io.quorate.client.Producer;
+import io.quorate.v1.AppendSessionBatch;
 import io.quorate.wire.BatchHeader;
-import io.quorate.wire.InvalidBatchException;
-import io.quorate.wire.RecordBatch;
-import io.quorate.wire.RecordBatchBuilder;
-import io.quorate.wire.RecordCursor;
 import io.quorate.wire.RecordHeader;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,7 +30,7 @@ final class PendingBatch {
     /** The spread of records without a key, which may go to any partition. */
     static final int ANYWHERE = 0;
 
-    private final RecordBatchBuilder builder;
+    private BatchBytes records;
     private final int spread;
     private final long createdNanos;
     private long sealedNanos;
@@ -43,30 +40,50 @@ final class PendingBatch {
     private List<Flush> flushes = List.of();
     private boolean reported;
 
+    /** Whether its records must get into the log together. */
+    private boolean atomic;
+
+    private OptionalLong expectedNextOffset = OptionalLong.empty();
+
+    /** Empty until it is sent under its present number. */
     private ByteString bytes = ByteString.EMPTY;
-    private boolean built;
+
+    private long producerId;
+    private int epoch;
     private long baseSequence;
     private long requestId;
     private Fate fate = Fate.NOT_SENT;
+    /** If it may be in the log with its present sequence: the lowest offset that it can have there. */
     private OptionalLong triedSince = OptionalLong.empty();
 
     /** @param spread the number of partitions over which its keys are spread */
-    PendingBatch(int spread, int expectedBytes, long createdNanos) {
+    PendingBatch(int spread, BatchBytes records, long createdNanos) {
         this.spread = spread;
-        this.builder = new RecordBatchBuilder(expectedBytes);
+        this.records = records;
         this.createdNanos = createdNanos;
         this.sealedNanos = createdNanos;
+    }
+
+    /** A batch that is never divided. The callback hears the result of its first record. */
+    static PendingBatch atomic(
+            BatchBytes records, OptionalLong expectedNextOffset, Producer.Callback callback, long createdNanos) {
+        // Its partition is fixed, so it need not wait when the topic grows.
+        PendingBatch batch = new PendingBatch(1, records, createdNanos);
+        batch.atomic = true;
+        batch.expectedNextOffset = expectedNextOffset;
+        batch.callbacks[0] = callback;
+        return batch;
     }
 
     void append(
             long timestamp,
             byte @Nullable [] key,
-            byte[] value,
+            byte @Nullable [] value,
             List<RecordHeader> headers,
             Producer.Callback callback,
             long reserved) {
-        int index = builder.recordCount();
-        builder.append(timestamp, key, value, headers);
+        int index = records.recordCount();
+        records.append(timestamp, key, value, headers);
         if (index == callbacks.length) {
             callbacks = Arrays.copyOf(callbacks, index * 2);
         }
@@ -98,16 +115,16 @@ final class PendingBatch {
     }
 
     int sizeBytes() {
-        return builder.sizeBytes();
+        return records.sizeBytes();
     }
 
     /** The size of its buffer. */
     int capacityBytes() {
-        return builder.capacityBytes();
+        return records.capacityBytes();
     }
 
     int recordCount() {
-        return builder.recordCount();
+        return records.recordCount();
     }
 
     long createdNanos() {
@@ -125,6 +142,10 @@ final class PendingBatch {
 
     void reserve(long bytes) {
         reservedBytes += bytes;
+    }
+
+    int callbackCount() {
+        return atomic ? 1 : recordCount();
     }
 
     Producer.Callback callback(int index) {
@@ -152,31 +173,56 @@ final class PendingBatch {
         flushes = List.of();
     }
 
-    /** Encodes the batch with this producer id and sequence, in place of earlier ones. */
-    void number(long producerId, long newBaseSequence) {
-        bytes = built
-                ? builder.rebuildView(producerId, 0, newBaseSequence)
-                : builder.buildView(producerId, 0, newBaseSequence);
-        built = true;
+    /** Gives the batch this producer id, epoch and sequence, in place of earlier ones. */
+    void number(long newProducerId, int newEpoch, long newBaseSequence) {
+        bytes = ByteString.EMPTY;
+        producerId = newProducerId;
+        epoch = newEpoch;
         baseSequence = newBaseSequence;
         fate = Fate.NOT_SENT;
         triedSince = OptionalLong.empty();
     }
 
-    /** The encoded batch. */
-    ByteString bytes() {
-        return bytes;
+    BatchBytes records() {
+        return records;
+    }
+
+    /** The offset that its first record must get, if it is conditional. */
+    OptionalLong expectedNextOffset() {
+        return expectedNextOffset;
+    }
+
+    /** Encodes it as version 1, which is never larger. The log recognises a repetition in either version. */
+    void useVersion1() {
+        if (records.version() != BatchHeader.VERSION) {
+            records = records.rewrite(BatchHeader.VERSION, Integer.MAX_VALUE).get(0);
+            bytes = ByteString.EMPTY;
+        }
+    }
+
+    /** Its size when it was last sent. */
+    int sentBytes() {
+        return bytes.size();
     }
 
     long baseSequence() {
         return baseSequence;
     }
 
-    /** The batch is sent, for the first time or again. */
-    void sentAs(long newRequestId) {
+    /** The batch is sent, for the first time or again. Returns the message. */
+    AppendSessionBatch sendAs(long newRequestId) {
         requestId = newRequestId;
+        if (bytes.isEmpty()) {
+            bytes = records.build(producerId, epoch, baseSequence);
+        }
+        AppendSessionBatch.Builder message =
+                AppendSessionBatch.newBuilder().setRequestId(requestId).setBatch(bytes);
+        triedSince.ifPresent(message::setTriedSinceOffset);
+        expectedNextOffset.ifPresent(message::setExpectedNextOffset);
+        return message.build();
     }
 
+    /** 0 if it was never sent. */
     long requestId() {
         return requestId;
     }
@@ -185,9 +231,9 @@ final class PendingBatch {
         return fate;
     }
 
-    /** If it may be in the log with its present sequence: the lowest offset that it can have there. */
-    OptionalLong triedSince() {
-        return triedSince;
+    /** Whether an earlier attempt may have put it into the log at this offset. */
+    boolean mayBeAt(long offset) {
+        return triedSince.isPresent() && offset >= triedSince.getAsLong();
     }
 
     /** The session in which it was sent is over. A worse fate that is already noted stays. */
@@ -200,9 +246,9 @@ final class PendingBatch {
         }
     }
 
-    /** Whether it is larger than {@code maxBytes}, and has several records. */
+    /** Whether it is larger than {@code maxBytes}, and has several records that need not stay together. */
     boolean canBeSplitTo(int maxBytes) {
-        return sizeBytes() > maxBytes && recordCount() > 1;
+        return sizeBytes() > maxBytes && recordCount() > 1 && !atomic;
     }
 
     /**
@@ -216,25 +262,13 @@ final class PendingBatch {
         if (!canBeSplitTo(maxBytes)) {
             return List.of(this);
         }
-        byte[] array = (built ? bytes : builder.buildView(0, 0, 0)).toByteArray();
         List<PendingBatch> parts = new ArrayList<>();
-        int expected = Math.max(BatchHeader.BYTES, Math.min(maxBytes, array.length));
-        try {
-            RecordCursor cursor = RecordBatch.of(array, 0, array.length).cursor();
-            PendingBatch part = null;
-            while (cursor.next()) {
-                byte[] key = cursor.hasKey() ? cursor.key() : null;
-                byte[] value = cursor.value();
-                List<RecordHeader> headers = cursor.headers();
-                long most = RecordBatchBuilder.maxRecordBytes(key == null ? -1 : key.length, value.length, headers);
-                if (part == null || part.sizeBytes() + most > maxBytes) {
-                    part = new PendingBatch(spread, expected, createdNanos);
-                    parts.add(part);
-                }
-                part.append(cursor.timestamp(), key, value, headers, callbacks[cursor.index()], 0);
-            }
-        } catch (InvalidBatchException e) {
-            throw new IllegalStateException("a batch of this producer cannot be read", e);
+        int first = 0;
+        for (BatchBytes some : records.rewrite(records.version(), maxBytes)) {
+            PendingBatch part = new PendingBatch(spread, some, createdNanos);
+            part.callbacks = Arrays.copyOfRange(callbacks, first, first + some.recordCount());
+            first += some.recordCount();
+            parts.add(part);
         }
         hand(parts);
         return parts;

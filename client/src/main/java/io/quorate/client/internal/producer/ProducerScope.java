@@ -4,27 +4,25 @@ package io.quorate.client.internal.producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.route.Cluster;
+import io.quorate.client.internal.session.AppendSessions;
 import java.util.concurrent.TimeUnit;
 
 /** The configuration and shared state of all parts of one producer. */
 record ProducerScope(
         Cluster cluster,
+        AppendSessions sessions,
         String topic,
         ProducerConfig config,
         BatchLimit limit,
+        BatchFormat format,
         KeySpread spread,
         BufferBudget budget,
-        DeliveryReports reports) {
-    private static final long LONGEST_BEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+        DeliveryReports reports,
+        Beat beat) {
     private static final long LONGEST_OPEN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     Accumulator newAccumulator() {
-        return new Accumulator(cluster.loop(), config.batchBytes(), limit, budget);
-    }
-
-    /** How often a part with unfinished work looks at the clock. */
-    long beatNanos() {
-        return Math.min(LONGEST_BEAT_NANOS, deliveryNanos() / 4 + 1);
+        return new Accumulator(cluster.loop(), config.batchBytes(), limit, format, budget);
     }
 
     /** After this time, a batch that cannot be sent gets no further records: they would share its deadline. */
@@ -43,5 +41,11 @@ record ProducerScope(
     /** Whether a batch that was begun at this time has waited long enough for more records. */
     boolean hasLingered(long begunNanos) {
         return cluster.loop().nanoTime() - begunNanos >= lingerNanos();
+    }
+
+    /** Names a batch in messages. */
+    String describe(PendingBatch batch, int partition) {
+        return "append of " + batch.recordCount() + (batch.recordCount() == 1 ? " record to " : " records to ") + topic
+                + "/" + partition;
     }
 }

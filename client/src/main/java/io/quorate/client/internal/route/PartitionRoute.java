@@ -102,6 +102,11 @@ public abstract class PartitionRoute implements TopicLookup.Subscriber {
         }
     }
 
+    /** Takes a node if one is known now. Asks no node. */
+    public final void tryKnown() {
+        attempt();
+    }
+
     /**
      * From now on the partition must have this group id: the user knows offsets or sequences that hold in no other
      * topic.

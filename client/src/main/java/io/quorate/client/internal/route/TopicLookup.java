@@ -48,6 +48,8 @@ final class TopicLookup {
     private static final long CALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final Duration ELECTION_PAUSE = Duration.ofMillis(40);
     private static final int ELECTION_ROUNDS = 80;
+    /** The single questions of many partitions are put together, at most this often. */
+    private static final long QUESTION_PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     /**
      * How often one node must deny the topic before it is believed. The topic may be so new that the node has not heard
      * of it.
@@ -69,6 +71,8 @@ final class TopicLookup {
     private Optional<Topic> description = Optional.empty();
     private Optional<Future<?>> nextRound = Optional.empty();
     private int rounds;
+    private long nextQuestionNanos;
+    private boolean questionDue;
     private boolean missingAddress;
     private boolean closed;
 
@@ -78,6 +82,7 @@ final class TopicLookup {
                 cluster.loop(), bug -> forEach(subscriber -> subscriber.tasks().fail(bug)));
         this.topic = topic;
         this.backoff = cluster.newBackoff();
+        this.nextQuestionNanos = cluster.loop().nanoTime();
     }
 
     /** The last description of the topic by any node. */
@@ -111,8 +116,17 @@ final class TopicLookup {
 
     /** Asks every node once. The subscriber also hears later answers, until it unsubscribes. */
     void askOnce(Subscriber subscriber) {
+        listeners.add(subscriber);
+        if (!closed && !questionDue) {
+            questionDue = true;
+            tasks.schedule(nextQuestionNanos - cluster.loop().nanoTime(), this::askForListeners);
+        }
+    }
+
+    private void askForListeners() {
+        questionDue = false;
+        nextQuestionNanos = cluster.loop().nanoTime() + QUESTION_PERIOD_NANOS;
         if (!closed) {
-            listeners.add(subscriber);
             askAll();
         }
     }

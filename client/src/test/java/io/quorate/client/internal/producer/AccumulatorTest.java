@@ -4,6 +4,7 @@ package io.quorate.client.internal.producer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.Compression;
 import io.quorate.client.internal.net.ClientLoop;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,8 @@ class AccumulatorTest {
 
     private final ClientLoop loop = new ClientLoop();
     private final BufferBudget budget = new BufferBudget(ROOM);
-    private final Accumulator accumulator = new Accumulator(loop, BATCH_BYTES, new BatchLimit(1 << 20), budget);
+    private final Accumulator accumulator = new Accumulator(
+            loop, BATCH_BYTES, new BatchLimit(1 << 20), new BatchFormat(Compression.NONE, Runnable::run), budget);
 
     @AfterEach
     void close() {

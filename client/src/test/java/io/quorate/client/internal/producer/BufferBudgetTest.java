@@ -51,7 +51,7 @@ class BufferBudgetTest {
         BufferBudget budget = new BufferBudget(100);
         budget.tryAcquire(100);
 
-        assertFalse(budget.acquire(1, TimeUnit.MILLISECONDS.toNanos(20)));
+        assertFalse(budget.acquire(1, () -> false, TimeUnit.MILLISECONDS.toNanos(20)));
         assertEquals(100, budget.used());
     }
 
@@ -62,7 +62,8 @@ class BufferBudgetTest {
         budget.tryAcquire(100);
         ExecutorService threads = Executors.newSingleThreadExecutor();
         try {
-            Future<Boolean> waiting = threads.submit(() -> budget.acquire(1, TimeUnit.SECONDS.toNanos(60)));
+            Future<Boolean> waiting =
+                    threads.submit(() -> budget.acquire(1, () -> false, TimeUnit.SECONDS.toNanos(60)));
             budget.close();
             Exception error = assertThrows(Exception.class, () -> waiting.get(60, TimeUnit.SECONDS));
             assertEquals(IllegalStateException.class, error.getCause().getClass());
@@ -84,7 +85,7 @@ class BufferBudgetTest {
                 int bytes = 1 + i % 4;
                 workers.add(threads.submit(() -> {
                     for (int round = 0; round < 5_000; round++) {
-                        assertTrue(budget.acquire(bytes, TimeUnit.SECONDS.toNanos(60)));
+                        assertTrue(budget.acquire(bytes, () -> false, TimeUnit.SECONDS.toNanos(60)));
                         most.accumulateAndGet(inside.addAndGet(bytes), Math::max);
                         inside.addAndGet(-bytes);
                         budget.release(bytes);

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.internal.producer;
+
+import io.quorate.client.Admin.PartitionInfo;
+import io.quorate.client.AppendResult;
+import io.quorate.client.LogRecord;
+import io.quorate.client.PartitionWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** A {@link PartitionWriter}: gives each list of records to a producer of one partition, as a batch of its own. */
+public final class AtomicWriter implements PartitionWriter {
+    private final BatchingProducer producer;
+
+    /** Loop only. */
+    public AtomicWriter(BatchingProducer producer, PartitionInfo partition) {
+        this.producer = producer;
+        // The offsets that the application expects mean nothing in another topic of this name.
+        producer.sender(partition.partition()).bind(partition.groupId());
+    }
+
+    @Override
+    public CompletableFuture<AppendResult> append(List<LogRecord> records) {
+        return send(records, OptionalLong.empty());
+    }
+
+    @Override
+    public CompletableFuture<AppendResult> appendAt(long expectedNextOffset, List<LogRecord> records) {
+        if (expectedNextOffset < 0) {
+            throw new IllegalArgumentException(
+                    "expectedNextOffset is " + expectedNextOffset + "; an empty partition ends at 0");
+        }
+        return send(records, OptionalLong.of(expectedNextOffset));
+    }
+
+    private CompletableFuture<AppendResult> send(List<LogRecord> records, OptionalLong expectedNextOffset) {
+        if (records.isEmpty()) {
+            throw new IllegalArgumentException("the list of records is empty; an append needs at least one");
+        }
+        FutureCallback future = new FutureCallback();
+        producer.sendWhole(List.copyOf(records), expectedNextOffset, future);
+        return future;
+    }
+
+    @Override
+    public void close(Duration timeout) {
+        producer.close(timeout);
+    }
+
+    @Override
+    public void close() {
+        producer.close();
+    }
+}

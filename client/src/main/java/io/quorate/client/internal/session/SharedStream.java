@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.internal.session;
+
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.quorate.client.internal.net.ClientLoop;
+import io.quorate.client.internal.net.Failure;
+import io.quorate.client.internal.net.LoopTasks;
+import io.quorate.client.internal.net.NodeConnection;
+import io.quorate.v1.AppendLaneResponse;
+import io.quorate.v1.AppendSessionBatch;
+import io.quorate.v1.AppendSessionResponse;
+import io.quorate.v1.LaneEnd;
+import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.MultiAppendRequest;
+import io.quorate.v1.MultiAppendResponse;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Carries the append sessions with one node as the lanes of one stream. It ends with its last lane. Loop only.
+ *
+ * <p>Batches wait in a {@link LaneQueue} until the connection has room. gRPC would copy them all, and send them in the
+ * order of their arrival.
+ */
+final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
+    private final class Lane implements AppendSession.Carrier {
+        private final long number;
+        private final AppendSession session;
+        /** Whether the node has answered on this lane since the last sign of life. */
+        private boolean served;
+
+        private Lane(long number, AppendSession session) {
+            this.number = number;
+            this.session = session;
+        }
+
+        @Override
+        public void send(AppendSessionBatch batch) {
+            queue.add(number, batch);
+            writeSoon();
+        }
+
+        @Override
+        public void close(boolean answered) {
+            lanes.remove(number);
+            queue.cancel(number);
+            writeSoon();
+        }
+    }
+
+    /** Every response is a sign of life for all lanes. They are told at most this often. */
+    private static final long SIGN_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** Nodes send a response every two seconds. */
+    private static final long LONGEST_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private final ClientLoop loop;
+    private final NodeConnection node;
+    private final LoopTasks tasks;
+    private final ClientCall<MultiAppendRequest, MultiAppendResponse> call;
+    private final Map<Long, Lane> lanes = new LinkedHashMap<>();
+    private final LaneQueue queue = new LaneQueue();
+    /** The epoch of the connection when this stream was last known to work. */
+    private long epoch;
+
+    private long lastLane;
+    private int maxBatchVersion;
+    private boolean heard;
+    private long lastHeardNanos;
+    private long lastSignNanos;
+    private boolean writeDue;
+    private boolean ended;
+
+    private SharedStream(ClientLoop loop, NodeConnection node) {
+        this.loop = loop;
+        this.node = node;
+        this.tasks = new LoopTasks(loop, this::broken);
+        this.call = node.newSession(LogServiceGrpc.getMultiAppendMethod());
+        this.epoch = node.epoch();
+        this.lastSignNanos = loop.nanoTime();
+    }
+
+    static SharedStream open(ClientLoop loop, NodeConnection node) {
+        SharedStream stream = new SharedStream(loop, node);
+        stream.call.start(stream, new Metadata());
+        // The number of responses is bounded by the batches under way.
+        stream.call.request(Integer.MAX_VALUE);
+        return stream;
+    }
+
+    /** False if the stream has ended, or has been silent while other calls to its node failed. */
+    boolean takesSessions() {
+        boolean alive = heard && loop.nanoTime() - lastHeardNanos < LONGEST_SILENCE_NANOS;
+        return !ended && (alive || epoch == node.epoch());
+    }
+
+    void carry(AppendSession session) {
+        Lane lane = new Lane(++lastLane, session);
+        lanes.put(lane.number, lane);
+        queue.open(lane.number, session.openOn(lane));
+        writeSoon();
+    }
+
+    /** Writes after the tasks that are waiting now, so that their batches share a message. */
+    private void writeSoon() {
+        if (!writeDue) {
+            writeDue = true;
+            tasks.execute(this::write);
+        }
+    }
+
+    @Override
+    public void onReady() {
+        tasks.guard(this::write);
+    }
+
+    private void write() {
+        writeDue = false;
+        while (!ended && !queue.isEmpty() && (call.isReady() || lanes.isEmpty())) {
+            call.sendMessage(queue.poll());
+        }
+        if (!ended && lanes.isEmpty()) {
+            ended = true;
+            // Closed instead of cancelled: nodes count reset streams, and disconnect clients that reset many.
+            call.halfClose();
+        }
+    }
+
+    @Override
+    public void onMessage(MultiAppendResponse response) {
+        tasks.guard(() -> take(response));
+    }
+
+    private void take(MultiAppendResponse response) {
+        if (!heard) {
+            heard = true;
+            node.succeeded(epoch);
+        }
+        epoch = node.epoch();
+        lastHeardNanos = loop.nanoTime();
+        if (response.getMaxBatchVersion() != maxBatchVersion) {
+            maxBatchVersion = response.getMaxBatchVersion();
+            lanes.values().forEach(lane -> lane.session.onVersion(maxBatchVersion));
+        }
+        for (AppendLaneResponse item : response.getItemsList()) {
+            Lane lane = lanes.get(item.getLane());
+            if (lane != null) {
+                deliver(lane, item);
+            }
+        }
+        if (lastHeardNanos - lastSignNanos >= SIGN_PERIOD_NANOS) {
+            lastSignNanos = lastHeardNanos;
+            List.copyOf(lanes.values()).forEach(SharedStream::signOfLife);
+        }
+    }
+
+    private void deliver(Lane lane, AppendLaneResponse item) {
+        if (item.hasEnd()) {
+            lanes.remove(lane.number);
+            queue.drop(lane.number);
+            writeSoon();
+            LaneEnd end = item.getEnd();
+            lane.session.onEnded(end.hasRefusal() ? Failure.of(end.getRefusal()) : AppendSession.endedBy(node));
+        } else if (item.getResponse().hasOpened() || item.getResponse().getResultsCount() > 0) {
+            lane.served = true;
+            lane.session.onResponse(item.getResponse());
+        }
+    }
+
+    /** A sign makes a sender more patient. A busy lane gets none, so that it notices soon when its leader hangs. */
+    private static void signOfLife(Lane lane) {
+        if (!lane.served) {
+            lane.session.onResponse(AppendSessionResponse.getDefaultInstance());
+        }
+        lane.served = false;
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+        if (!ended) {
+            ended = true;
+            tasks.guard(() -> end(status, trailers));
+        }
+    }
+
+    private void end(Status status, Metadata trailers) {
+        if (status.getCode() == Status.Code.UNIMPLEMENTED && !heard) {
+            node.noteLacks(LogServiceGrpc.getMultiAppendMethod());
+            // No session was opened, so none has sent a batch.
+            lanes.values().forEach(lane -> OwnStream.carry(lane.session, false));
+            lanes.clear();
+        } else if (status.isOk()) {
+            endLanes(AppendSession.endedBy(node));
+        } else {
+            Failure failure = Failure.of(status, trailers);
+            node.failed(epoch, failure);
+            // The refusal of a stream in use is about no single batch, and must not count as the verdict on one.
+            endLanes(
+                    heard ? Failure.local("UNAVAILABLE", node.address() + " ended all sessions: " + failure) : failure);
+        }
+    }
+
+    private void broken(Throwable bug) {
+        ended = true;
+        call.cancel("a bug in the client", bug);
+        endLanes(Failure.local("INTERNAL", "a bug in the client: " + bug));
+    }
+
+    private void endLanes(Failure failure) {
+        List<Lane> all = List.copyOf(lanes.values());
+        lanes.clear();
+        for (Lane lane : all) {
+            queue.drop(lane.number);
+            lane.session.onEnded(failure);
+        }
+    }
+}
