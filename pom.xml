@@ -23,6 +23,7 @@
     <module>client</module>
     <module>node</module>
     <module>cli</module>
+    <module>testkit</module>
     <module>cluster-tests</module>
     <module>benchmarks</module>
   </modules>
@@ -252,6 +253,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-testkit</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -38,6 +38,17 @@
         <artifactId>quorate-log-store</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-testkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <!-- The test kit needs it. Its classes are no API. -->
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-node</artifactId>
+        <version>${project.version}</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 

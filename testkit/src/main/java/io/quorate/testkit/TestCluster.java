@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.testkit;
+
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.ClusterView.GroupView;
+import io.quorate.node.api.ClusterView.ReplicaRole;
+import io.quorate.node.api.NodeApi;
+import io.quorate.node.config.NodeConfigLoader;
+import io.quorate.node.server.ServerOptions;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A cluster in this JVM, for tests. Its nodes are the real server, with sockets on the loopback interface and files in
+ * a temporary directory. Thread-safe.
+ *
+ * <pre>{@code
+ * try (TestCluster cluster = TestCluster.start(3)) {
+ *     cluster.createTopic("orders", 1);
+ *     cluster.leader("orders", 0).kill();
+ * }
+ * }</pre>
+ *
+ * <p>A method that waits throws {@link IllegalStateException} after a minute.
+ */
+public final class TestCluster implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(TestCluster.class);
+
+    private final TestClusterConfig config;
+    private final Path directory;
+    private final List<Relay> relays = new ArrayList<>();
+    private final List<TestNode> nodes = new ArrayList<>();
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private @Nullable QuorateClient client;
+
+    /** The error of a node that has ended without the test's doing. */
+    private volatile @Nullable Throwable fatal;
+
+    private TestCluster(TestClusterConfig config) throws IOException {
+        this.config = config;
+        this.directory = Files.createTempDirectory("quorate-test-");
+    }
+
+    /** Starts this many nodes, and waits until all are ready for clients. */
+    public static TestCluster start(int nodes) {
+        return start(TestClusterConfig.ofNodes(nodes));
+    }
+
+    /** Starts a cluster, and waits until all nodes are ready for clients. */
+    public static TestCluster start(TestClusterConfig config) {
+        try {
+            TestCluster cluster = new TestCluster(config);
+            try {
+                cluster.startNodes();
+                return cluster;
+            } catch (IOException | RuntimeException | Error failure) {
+                cluster.release();
+                throw failure;
+            }
+        } catch (IOException failure) {
+            throw new UncheckedIOException("cannot start a test cluster", failure);
+        }
+    }
+
+    /** The addresses of all nodes, for {@link QuorateClient#connect(String)}. */
+    public String uri() {
+        return nodes.stream().map(TestNode::address).collect(Collectors.joining(",", "quorate://", ""));
+    }
+
+    /** A client with the default configuration. It is always the same one, and the cluster closes it. */
+    public synchronized QuorateClient client() {
+        checkUsable();
+        if (client == null) {
+            client = QuorateClient.connect(uri());
+        }
+        return client;
+    }
+
+    /** All nodes in the order of their ids, also those that are down. */
+    public List<TestNode> nodes() {
+        return List.copyOf(nodes);
+    }
+
+    /** Returns the node with this id, from 1. */
+    public TestNode node(int id) {
+        if (id < 1 || id > nodes.size()) {
+            throw new IllegalArgumentException("the nodes have the ids 1 to " + nodes.size() + ", not " + id);
+        }
+        return nodes.get(id - 1);
+    }
+
+    /** The temporary directory. Node 1 has its data in {@code node-1}, and so on. */
+    public Path directory() {
+        return directory;
+    }
+
+    /** Creates a topic with the default number of replicas, and waits until each partition has a leader. */
+    public void createTopic(String topic, int partitions) {
+        int created =
+                client().admin().createTopic(topic, partitions, 0).partitions().size();
+        Patience.until(
+                () -> leaders(groupsOf(topic)).size() == created,
+                () -> "some partitions of " + topic + " have no leader: " + nodes);
+    }
+
+    /**
+     * Waits for the leader of a partition. A node that is down, paused or isolated does not count. So after a fault
+     * this returns the successor.
+     */
+    public TestNode leader(String topic, int partition) {
+        checkMajority();
+        if (ask(NodeApi::view).stream().flatMap(groupsOf(topic)).noneMatch(group -> group.partition() == partition)) {
+            int partitions = client().admin().describeTopic(topic).partitions().size();
+            if (partition < 0 || partition >= partitions) {
+                throw new IllegalArgumentException(
+                        topic + " has the partitions 0 to " + (partitions - 1) + ", not " + partition);
+            }
+        }
+        return Patience.untilPresent(
+                () -> Optional.ofNullable(leaders(groupsOf(topic)).get(partition)),
+                () -> topic + "/" + partition + " has no leader: " + nodes);
+    }
+
+    /** Waits for the node that decides about topics and nodes, as {@link #leader} does for a partition. */
+    public TestNode registryLeader() {
+        checkMajority();
+        return Patience.untilPresent(
+                () -> leaders(view -> Stream.of(view.metadata())).values().stream()
+                        .findAny(),
+                () -> "the registry has no leader: " + nodes);
+    }
+
+    /** Ends the isolation of all nodes. */
+    public void heal() {
+        checkUsable();
+        nodes.forEach(TestNode::endIsolation);
+        nodes.forEach(TestNode::setIsolation);
+    }
+
+    /** Ends all faults, starts the nodes that are down, and waits until all are ready. Topics and records stay. */
+    public void restore() {
+        heal();
+        nodes.forEach(TestNode::revive);
+        awaitReady();
+    }
+
+    /**
+     * Ends the client and all nodes, and deletes the directory.
+     *
+     * @throws IllegalStateException if a node has failed without the test's doing
+     */
+    @Override
+    public void close() {
+        if (!closed.getAndSet(true)) {
+            release();
+            checkNoNodeFailed();
+        }
+    }
+
+    private void startNodes() throws IOException {
+        for (int id = 1; id <= config.nodes; id++) {
+            Optional<Relay> http = config.http ? Optional.of(relay(id, "http")) : Optional.empty();
+            nodes.add(new TestNode(this, id, relay(id, "clients"), relay(id, "peers"), http));
+        }
+        nodes.forEach(TestNode::start);
+        awaitReady();
+    }
+
+    private Relay relay(int id, String port) throws IOException {
+        Relay relay = new Relay("quorate-n" + id + "-relay-" + port);
+        relays.add(relay);
+        return relay;
+    }
+
+    /** A node advertises the ports of its relays, and listens on any free ones. */
+    ServerOptions optionsOf(TestNode node) {
+        checkUsable();
+        List<String> settings = new ArrayList<>();
+        config.settings.forEach((key, value) -> settings.add(key + "=" + value));
+        settings.add("cluster.id=" + directory.getFileName());
+        settings.add(nodes.stream()
+                .map(each -> each.id() + "@" + each.peerAddress())
+                .collect(Collectors.joining(",", "cluster.nodes=", "")));
+        settings.add("node.id=" + node.id());
+        settings.add("data.dir=" + directory.resolve("node-" + node.id()));
+        settings.add("client.listen=" + node.address());
+        node.httpAddress().ifPresent(address -> settings.add("http.listen=" + address));
+        return ServerOptions.of(NodeConfigLoader.load(Optional.empty(), Map.of(), settings), error -> fatal = error)
+                .onAnyPorts();
+    }
+
+    /** Waits for the nodes that take part, unless they are too few to get ready. */
+    void awaitReady() {
+        Patience.until(
+                () -> !hasMajority() || !ask(this::isReady).contains(false),
+                () -> "the cluster is not ready: " + nodes);
+    }
+
+    /** A new cluster turns its features on, and learns its addresses, a moment after its first election. */
+    private boolean isReady(NodeApi node) {
+        if (!node.isReady()) {
+            return false;
+        }
+        ClusterView view = node.view();
+        return view.nodes().stream()
+                .allMatch(peer -> peer.featureLevel().orElse(0) <= view.featureLevel()
+                        && !(peer.up() && peer.clientAddress().isEmpty()));
+    }
+
+    private static Function<ClusterView, Stream<GroupView>> groupsOf(String topic) {
+        return view -> view.localGroups().stream().filter(group -> group.topic().equals(topic));
+    }
+
+    /** Returns the leader of each partition whose replicas agree on one. A resumed node may wrongly think that it leads. */
+    private Map<Integer, TestNode> leaders(Function<ClusterView, Stream<GroupView>> groups) {
+        Map<Integer, TestNode> leaders = new HashMap<>();
+        ask(NodeApi::view).stream()
+                .flatMap(groups)
+                .filter(replica -> replica.failure().isEmpty())
+                .collect(Collectors.groupingBy(GroupView::partition))
+                .forEach((partition, replicas) -> {
+                    int leader = replicas.get(0).leaderId();
+                    if (replicas.stream().allMatch(replica -> replica.leaderId() == leader)
+                            && replicas.stream().anyMatch(replica -> replica.role() == ReplicaRole.LEADER)) {
+                        leaders.put(partition, node(leader));
+                    }
+                });
+        return leaders;
+    }
+
+    private <T> List<T> ask(Function<NodeApi, T> question) {
+        checkUsable();
+        return nodes.stream().flatMap(node -> node.ask(question).stream()).toList();
+    }
+
+    private boolean hasMajority() {
+        return nodes.stream().filter(TestNode::takesPart).count() > nodes.size() / 2;
+    }
+
+    private void checkMajority() {
+        checkUsable();
+        if (!hasMajority()) {
+            throw new IllegalStateException(
+                    "there is no leader without a majority: " + nodes + "; restore() ends all faults");
+        }
+    }
+
+    void checkUsable() {
+        if (closed.get()) {
+            throw new IllegalStateException("the test cluster has been closed");
+        }
+        checkNoNodeFailed();
+    }
+
+    private void checkNoNodeFailed() {
+        if (fatal != null) {
+            throw new IllegalStateException("a node of the test cluster has failed", fatal);
+        }
+    }
+
+    private synchronized void release() {
+        try {
+            if (client != null) {
+                client.close(Duration.ZERO);
+            }
+        } catch (QuorateException unsent) {
+            LOG.debug("the test has left records that are not acknowledged", unsent);
+        } finally {
+            nodes.forEach(TestNode::discard);
+            relays.forEach(Relay::close);
+            deleteDirectory();
+        }
+    }
+
+    private void deleteDirectory() {
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(file);
+            }
+        } catch (IOException failure) {
+            throw new UncheckedIOException("cannot delete " + directory, failure);
+        }
+    }
+}

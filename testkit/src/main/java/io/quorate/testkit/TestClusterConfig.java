@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.testkit;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+/** The size and settings of a {@link TestCluster}. Immutable. */
+public final class TestClusterConfig {
+    private static final int MAX_NODES = 9;
+
+    /** Sizes for nodes that share a test's heap and a disk that may be small. The timing of Raft is the usual one. */
+    private static final Map<String, String> SMALL = Map.of(
+            "log.zero_ahead_bytes", "0",
+            "limits.max_tail_bytes", "16MiB",
+            "disk.low_free_bytes", "0",
+            "disk.critical_free_bytes", "0",
+            "disk.stall_timeout_ms", "10s");
+
+    private static final Set<String> SET_BY_THE_KIT = Set.of(
+            "cluster.id",
+            "cluster.nodes",
+            "node.id",
+            "node.join",
+            "data.dir",
+            "client.listen",
+            "client.advertise",
+            "peer.listen",
+            "http.listen",
+            "metrics.listen");
+
+    final int nodes;
+    final boolean http;
+    final Map<String, String> settings;
+
+    private TestClusterConfig(int nodes, boolean http, Map<String, String> settings) {
+        this.nodes = nodes;
+        this.http = http;
+        this.settings = Map.copyOf(settings);
+    }
+
+    /** A cluster of this many nodes, without HTTP. One node starts fastest; three survive the loss of one. */
+    public static TestClusterConfig ofNodes(int nodes) {
+        if (nodes < 1 || nodes > MAX_NODES) {
+            throw new IllegalArgumentException("a cluster has 1 to " + MAX_NODES + " nodes, not " + nodes);
+        }
+        return new TestClusterConfig(nodes, false, SMALL);
+    }
+
+    /** Serves HTTP too, at {@link TestNode#httpUri}. */
+    public TestClusterConfig withHttp() {
+        return new TestClusterConfig(nodes, true, settings);
+    }
+
+    /** Sets a key of the server's configuration on all nodes. The start of the cluster checks key and value. */
+    public TestClusterConfig withSetting(String key, String value) {
+        if (SET_BY_THE_KIT.contains(key.strip())) {
+            throw new IllegalArgumentException(key
+                    + " cannot be set: the test kit chooses names, directories and ports. TestNode has the addresses");
+        }
+        Map<String, String> changed = new HashMap<>(settings);
+        changed.put(key.strip(), value);
+        return new TestClusterConfig(nodes, http, changed);
+    }
+}
