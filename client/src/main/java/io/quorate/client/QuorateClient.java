@@ -5,8 +5,13 @@ import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.consumer.Consumer;
+import io.quorate.client.consumer.ConsumerConfig;
+import io.quorate.client.consumer.GroupConsumer;
+import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.admin.BlockingAdmin;
 import io.quorate.client.internal.admin.ClusterAdmin;
+import io.quorate.client.internal.group.OpenConsumers;
 import io.quorate.client.internal.net.ClientLoop;
 import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.Failure;
@@ -24,7 +29,6 @@ import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.ReadSource;
 import io.quorate.client.internal.session.AppendSessions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +59,7 @@ public final class QuorateClient implements AutoCloseable {
     private final AppendSessions sessions;
     private final CompressionThreads compressors = new CompressionThreads();
     private final ReaderScope readers;
+    private final OpenConsumers consumers;
     private final AtomicBoolean closed = new AtomicBoolean();
 
     private QuorateClient(ClientConfig config) {
@@ -64,6 +69,7 @@ public final class QuorateClient implements AutoCloseable {
         asyncAdmin = new ClusterAdmin(cluster);
         admin = new BlockingAdmin(loop, asyncAdmin);
         readers = new ReaderScope(cluster, new ReadMemory(config.readBufferBytes()), ConcurrentHashMap.newKeySet());
+        consumers = new OpenConsumers(readers, admin);
     }
 
     /**
@@ -158,7 +164,7 @@ public final class QuorateClient implements AutoCloseable {
     public Reader reader(String topic, int partition, ReaderConfig config) {
         checkOpen();
         ReadStart start = loop.await(ReadStart.at(config.position(), cluster, topic, partition, ReadSource.of(config)));
-        return opened(() -> PartitionReader.open(readers, topic, partition, config, start, () -> false, ignored -> {}));
+        return opened(() -> PartitionReader.open(readers, topic, partition, config, start));
     }
 
     /**
@@ -204,6 +210,42 @@ public final class QuorateClient implements AutoCloseable {
         });
     }
 
+    /** As {@link #consumer(List, ConsumerConfig)}, for one topic. */
+    public Consumer consumer(String topic, ConsumerConfig config) {
+        return consumer(List.of(topic), config);
+    }
+
+    /**
+     * Opens a consumer of all partitions of these topics, also of those that are added later.
+     *
+     * @throws QuorateException if a topic does not exist, or no node answers
+     */
+    public Consumer consumer(List<String> topics, ConsumerConfig config) {
+        checkOpen();
+        return consumers.ofTopics(topics, config);
+    }
+
+    /** As {@link #consumer(String, List, ConsumerConfig)}, for one topic. */
+    public GroupConsumer consumer(String group, String topic, ConsumerConfig config) {
+        return consumer(group, List.of(topic), config);
+    }
+
+    /**
+     * Joins a consumer group, which is created if necessary. The member gets its partitions while it polls.
+     *
+     * @throws QuorateException if a topic does not exist, the group refuses the member, or no coordinator answers
+     */
+    public GroupConsumer consumer(String group, List<String> topics, ConsumerConfig config) {
+        checkOpen();
+        return consumers.inGroup(group, topics, config);
+    }
+
+    /** As {@link #consumer(List, ConsumerConfig)}, for exactly these partitions. */
+    public Consumer consumerOfPartitions(Set<TopicPartition> partitions, ConsumerConfig config) {
+        checkOpen();
+        return consumers.ofPartitions(partitions, config);
+    }
+
     /**
      * Opens a producer or reader. An interrupt does not end this half-way: the caller could not close an object that it
      * never got.
@@ -220,7 +262,7 @@ public final class QuorateClient implements AutoCloseable {
     }
 
     /**
-     * Closes producers, which flush for at most {@code timeout}, then readers and connections.
+     * Closes consumers, then producers, which flush for at most {@code timeout}, then readers and connections.
      *
      * @throws QuorateException if records were not acknowledged, after everything has been closed; the message says how
      *         many
@@ -230,7 +272,8 @@ public final class QuorateClient implements AutoCloseable {
         if (closed.getAndSet(true)) {
             return;
         }
-        List<QuorateException> failures = new ArrayList<>();
+        // Consumers come first, since their handlers may still use producers.
+        List<RuntimeException> failures = consumers.closeAll();
         long deadline = loop.nanoTime() + Durations.nanos(timeout);
         for (BatchingProducer producer : producers) {
             try {

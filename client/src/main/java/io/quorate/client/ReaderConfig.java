@@ -106,4 +106,30 @@ public record ReaderConfig(
     public ReaderConfig preferring(int nodeId) {
         return new ReaderConfig(position, untilOffset, limit, follow, consistency, OptionalInt.of(nodeId));
     }
+
+    public ReaderConfig withPosition(Position start) {
+        return new ReaderConfig(start, untilOffset, limit, follow, consistency, preferredNode);
+    }
+
+    public ReaderConfig withUntilOffset(long offset) {
+        return new ReaderConfig(position, OptionalLong.of(offset), limit, follow, consistency, preferredNode);
+    }
+
+    public ReaderConfig withLimit(long records) {
+        return new ReaderConfig(position, untilOffset, records, follow, consistency, preferredNode);
+    }
+
+    public ReaderConfig withFollow(boolean waits) {
+        return new ReaderConfig(position, untilOffset, limit, waits, consistency, preferredNode);
+    }
+
+    /** As {@link #with(ReadConsistency)}. */
+    public ReaderConfig withConsistency(ReadConsistency other) {
+        return with(other);
+    }
+
+    /** As {@link #preferring}. */
+    public ReaderConfig withPreferredNode(int nodeId) {
+        return preferring(nodeId);
+    }
 }

@@ -6,9 +6,9 @@ import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.ReceivedRecord;
 import io.quorate.client.TopicReader;
+import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.net.ClientLoop;
 import io.quorate.client.internal.net.Durations;
-import io.quorate.client.internal.net.Futures;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.ReadSource;
 import io.quorate.client.internal.route.TopicWatch;
@@ -20,11 +20,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 
 /** Reads several partitions at once, and returns their records in the order of arrival. */
 public final class MergedReader implements TopicReader, TopicWatch.Observer {
@@ -38,8 +35,8 @@ public final class MergedReader implements TopicReader, TopicWatch.Observer {
     private final ReaderScope scope;
     private final Map<Integer, PartitionReader> readers = new ConcurrentHashMap<>();
     private final Map<Integer, Long> positions = new ConcurrentHashMap<>();
-    /** Readers that have something to return, once for each thing. */
-    private final BlockingQueue<PartitionReader> news = new LinkedBlockingQueue<>();
+    private final Demand demand;
+    private final Turns<PartitionReader> turns = new Turns<>();
     /** Partitions whose first offset is being asked for. Loop only. */
     private final Set<Integer> starting = new HashSet<>();
     /** Readers that have returned everything. Only used by the polling thread. */
@@ -47,9 +44,6 @@ public final class MergedReader implements TopicReader, TopicWatch.Observer {
 
     private long returned;
     private Optional<QuorateException> failure = Optional.empty();
-    /** Whether the caller of {@link #poll} waits for records. */
-    private volatile boolean waiting;
-
     private volatile boolean finished;
     private volatile boolean closed;
 
@@ -61,6 +55,7 @@ public final class MergedReader implements TopicReader, TopicWatch.Observer {
         this.scope = scope;
         this.cluster = scope.cluster();
         this.loop = cluster.loop();
+        this.demand = new Demand(loop);
         this.topic = topic;
         this.config = config;
         this.growingGroupId = growingGroupId;
@@ -75,7 +70,8 @@ public final class MergedReader implements TopicReader, TopicWatch.Observer {
     }
 
     private void add(int partition, ReadStart start) {
-        PartitionReader reader = PartitionReader.open(scope, topic, partition, config, start, () -> waiting, news::add);
+        PartitionReader reader =
+                PartitionReader.open(scope, new TopicPartition(topic, partition), config, start, demand, turns::add);
         readers.put(partition, reader);
         positions.put(partition, start.offset());
         if (closed) {
@@ -129,24 +125,23 @@ public final class MergedReader implements TopicReader, TopicWatch.Observer {
     }
 
     private Optional<PartitionReader> next(long deadline) {
-        PartitionReader there = news.poll();
-        if (there != null) {
-            return Optional.of(there);
-        }
-        waiting = true;
-        readers.values().forEach(PartitionReader::demand);
-        try {
-            return Optional.ofNullable(news.poll(Math.max(0, deadline - loop.nanoTime()), TimeUnit.NANOSECONDS));
-        } catch (InterruptedException e) {
-            throw Futures.interrupted(e);
-        } finally {
-            waiting = false;
+        while (true) {
+            Optional<PartitionReader> next = turns.next();
+            if (next.isPresent()) {
+                return next;
+            }
+            demand.want();
+            long left = deadline - loop.nanoTime();
+            if (left <= 0) {
+                return next;
+            }
+            turns.awaitTurn(left);
         }
     }
 
     private List<ReceivedRecord> pollNow(PartitionReader reader) {
         try {
-            List<ReceivedRecord> records = reader.poll(Duration.ZERO);
+            List<ReceivedRecord> records = reader.pollNow();
             if (reader.isFinished() && ended.add(reader) && growingGroupId == 0) {
                 finished = ended.size() == readers.size();
             }
@@ -156,6 +151,12 @@ public final class MergedReader implements TopicReader, TopicWatch.Observer {
                 failure = Optional.of(e);
             }
             throw e;
+        } finally {
+            if (reader.hasNews() && reader.isWithinBatch()) {
+                turns.addFirst(reader);
+            } else if (reader.hasNews()) {
+                turns.add(reader);
+            }
         }
     }
 

@@ -8,8 +8,8 @@ import java.util.Set;
  * Bounds the memory that all readers of a client together use ahead of their callers: responses that wait to be polled,
  * and data that the connections accept in advance. Loop only.
  *
- * <p>A node may send as much as the window of a read before the reader asks for it. The first few reads get a wide
- * window, which distant clusters need. With many readers, the others get a narrow one.
+ * <p>A node may send as much as the window of a {@link SoleRead} before the reader asks for it. The first few of these
+ * get a wide window, which distant clusters need. With many readers, the others get a narrow one.
  */
 public final class ReadMemory {
     /** A reader that waits for room. */
@@ -26,6 +26,7 @@ public final class ReadMemory {
 
     private final Set<Waiting> waiting = new LinkedHashSet<>();
     private long used;
+    private long held;
     private long wideWindows;
     private long mediumWindows;
 
@@ -36,6 +37,21 @@ public final class ReadMemory {
     /** Memory of responses that are held or were requested. */
     long used() {
         return used;
+    }
+
+    /** Memory of responses that have arrived, and of batches that are unpacked. */
+    long held() {
+        return held;
+    }
+
+    /** @param bytes the difference, which is also to be passed to {@link #change} */
+    void hold(long bytes) {
+        held += bytes;
+    }
+
+    /** Whether there is room for a response that has arrived. It may take the memory that no window needs. */
+    boolean canHold(long bytes) {
+        return held + bytes + wideWindows * WIDE_WINDOW_BYTES + mediumWindows * MEDIUM_WINDOW_BYTES <= 2 * limit;
     }
 
     boolean admits(long bytes) {

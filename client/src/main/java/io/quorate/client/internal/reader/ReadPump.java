@@ -4,6 +4,7 @@ package io.quorate.client.internal.reader;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.ReaderConfig;
+import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.LoopTasks;
@@ -14,22 +15,18 @@ import io.quorate.client.internal.route.ReadWatch;
 import io.quorate.v1.ReadBatch;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
+import io.quorate.wire.BatchHeader;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.BlockingQueue;
+import java.util.Queue;
 import java.util.concurrent.Future;
-import java.util.function.BooleanSupplier;
 
 /**
  * Fetches the batches of one partition ahead of its reader, from one node after another. Loop only, except where it
  * says otherwise. The reader's thread takes the batches from the queue.
- *
- * <p>Three limits bound the memory. A node is asked for more only while less than {@link #PREFETCH_BYTES} wait in the
- * queue; for at most {@link #MAX_REQUESTED} responses at a time; and only if the {@link ReadMemory} of all readers has
- * room. A reader whose caller is waiting always gets one response.
  */
-final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener, ReadMemory.Waiting {
+final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
     /** An item of the queue. */
     sealed interface Item {
         /** @param bytes to be returned with {@link #consumed} */
@@ -42,27 +39,16 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener, ReadM
         record Trouble(QuorateException error) implements Item {}
     }
 
-    static final long PREFETCH_BYTES = 4 << 20;
-    static final int MAX_REQUESTED = 4;
-
-    /** The assumed size of the first response. Nodes send about this much at a time. */
-    private static final long FIRST_RESPONSE_BYTES = 512 << 10;
-
-    private static final long SMALLEST_RESPONSE_BYTES = 4 << 10;
-
-    /** The position of the record count in a batch: docs/record-batch.md. */
-    private static final int RECORD_COUNT_AT = 12;
-
     private final Cluster cluster;
     private final LoopTasks tasks;
-    private final ReadMemory memory;
+    private final ReaderScope scope;
+    private final Prefetch prefetch;
     private final String topic;
     private final int partition;
     private final OptionalLong untilOffset;
     private final boolean follow;
-    private final BlockingQueue<Item> queue;
-    private final BooleanSupplier callerWaits;
-    private final Runnable onQueued;
+    private final Queue<Item> queue;
+    private final PartitionFeed.Listener listener;
     private final ReadSource source;
     private final PartitionRoute route;
     private final ReadWatch watch;
@@ -76,34 +62,24 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener, ReadM
     /** Whether the cluster itself has named {@code nextOffset}. Then a node that does not know it yet will soon. */
     private boolean offsetProven;
 
-    private long queuedBytes;
-    private long expectedBytes = FIRST_RESPONSE_BYTES;
-    /** The share of this reader in {@link ReadMemory}: queued batches, and the expected size of requested responses. */
-    private long chargedBytes;
-    /** Whether nothing was requested for lack of memory. Written by the loop. */
-    private volatile boolean heldBack;
-
+    private long highWatermark;
+    private boolean paused;
     private boolean ended;
-    private boolean closed;
 
-    /**
-     * @param callerWaits whether the reader's caller is waiting for an item
-     * @param onQueued    called after an item was put into the queue
-     */
     ReadPump(
             ReaderScope scope,
-            String topic,
-            int partition,
+            TopicPartition name,
             ReaderConfig config,
             ReadStart start,
-            BlockingQueue<Item> queue,
-            BooleanSupplier callerWaits,
-            Runnable onQueued) {
+            Queue<Item> queue,
+            Demand demand,
+            PartitionFeed.Listener listener) {
         this.cluster = scope.cluster();
         this.tasks = new LoopTasks(cluster.loop(), this::broken);
-        this.memory = scope.memory();
-        this.topic = topic;
-        this.partition = partition;
+        this.scope = scope;
+        this.prefetch = new Prefetch(scope.memory(), demand, tasks, this::watchNode);
+        this.topic = name.topic();
+        this.partition = name.partition();
         this.untilOffset = config.untilOffset();
         this.follow = config.follow();
         this.limited = config.limit() > 0;
@@ -111,8 +87,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener, ReadM
         this.nextOffset = start.offset();
         this.offsetProven = start.proven();
         this.queue = queue;
-        this.callerWaits = callerWaits;
-        this.onQueued = onQueued;
+        this.listener = listener;
         this.source = ReadSource.of(config);
         this.route = source.route(cluster, topic, partition, this);
         route.bind(start.groupId());
@@ -133,28 +108,15 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener, ReadM
         route.start();
     }
 
-    /** The reader has taken a chunk out of the queue. Any thread. */
+    /** Reads only the end of the log, as the node reports it. */
+    void startPaused() {
+        paused = true;
+        start();
+    }
+
+    /** The reader has freed this much memory, or has taken more if the number is negative. Any thread. */
     void consumed(long bytes) {
-        tasks.execute(() -> {
-            queuedBytes -= bytes;
-            charge();
-            requestMore();
-        });
-    }
-
-    /** The reader's caller has begun to wait, and the queue is empty. Any thread. */
-    void demand() {
-        if (heldBack) {
-            tasks.execute(this::requestMore);
-        }
-    }
-
-    /** The reader has all records that it wanted. */
-    void finish() {
-        if (hasReachedBound()) {
-            stream.ifPresent(ReadStream::leave);
-        }
-        stop();
+        cluster.loop().executeUnlessEnded(() -> tasks.guard(() -> prefetch.hold(-bytes)));
     }
 
     private void stop() {
@@ -163,15 +125,18 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener, ReadM
         stream = Optional.empty();
         route.stop();
         watch.stop();
-        memory.forget(this);
-        charge();
+        prefetch.detach();
         cancelTroubleTimer();
     }
 
     /** Ends the read. The items in the queue are no longer needed. */
     void close() {
-        closed = true;
+        if (hasReachedBound()) {
+            stream.ifPresent(ReadStream::leave);
+        }
         stop();
+        queue.clear();
+        prefetch.close();
     }
 
     @Override
@@ -183,10 +148,31 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener, ReadM
                 .setOffset(nextOffset)
                 .setMaxRecords(remainingRecords)
                 .setFollow(follow)
+                .setMaxBatchVersion(BatchHeader.VERSION_2)
                 .setConsistency(source.onTheWire());
         untilOffset.ifPresent(request::setUntilOffset);
-        stream = Optional.of(ReadStream.open(target, request.build(), memory, tasks, this));
-        requestMore();
+        stream = Optional.of(scope.read(target, request.build(), this));
+        if (!paused) {
+            prefetch.attach(stream.get());
+        }
+        watchNode();
+    }
+
+    /** Watches the node as long as a response or a sign of life is due from it. */
+    private void watchNode() {
+        stream.filter(open -> open instanceof ReadLane || open.requested() > 0)
+                .ifPresentOrElse(open -> watch.start(open.target(), this::leaveNode), watch::stop);
+    }
+
+    @Override
+    public void onUnsupported(ReadStream from) {
+        reopen(from);
+    }
+
+    private void reopen(ReadStream from) {
+        from.cancel();
+        prefetch.detach();
+        onFound(from.target());
     }
 
     private void leaveNode() {
@@ -194,7 +180,8 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener, ReadM
             open.cancel();
             onFailed(
                     open,
-                    Failure.local("UNAVAILABLE", open.node().address() + " has stopped answering, or is cut off"));
+                    Failure.local(
+                            "UNAVAILABLE", open.target().node().address() + " has stopped answering, or is cut off"));
         });
     }
 
@@ -208,39 +195,37 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener, ReadM
         route.progress();
         // From now on, the position is an offset of this topic.
         route.bind(from.target().groupId());
-        watch.sign();
         cancelTroubleTimer();
         offsetProven = true;
+        highWatermark = Math.max(highWatermark, response.getHighWatermark());
+        onSignOfLife();
         List<ReadBatch> batches = response.getBatchesList();
         long bytes = 0;
+        long end = nextOffset;
         for (ReadBatch batch : batches) {
             bytes += batch.getBatch().size();
-            long before = nextOffset;
-            nextOffset = Math.max(nextOffset, batch.getBaseOffset() + recordCount(batch));
-            remainingRecords = Math.max(0, remainingRecords - (nextOffset - before));
+            // The feed verifies the batch later. Here, a wrong count only leads to a wrong offset for the next request.
+            end = Math.max(end, OpenBatch.endOf(batch));
         }
-        expectedBytes = Math.max(SMALLEST_RESPONSE_BYTES, bytes);
-        queuedBytes += bytes;
-        charge();
+        if (!prefetch.accepts(bytes)) {
+            reopen(from);
+            return;
+        }
+        long records = end - nextOffset;
+        nextOffset = end;
+        remainingRecords = Math.max(0, remainingRecords - records);
+        prefetch.received(bytes, response.getHighWatermark() > nextOffset);
+        watchNode();
         if (!batches.isEmpty()) {
+            cluster.metrics().onRead(topic, partition, (int) records, bytes, Math.max(0, highWatermark - nextOffset));
             put(new Item.Chunk(batches, bytes));
         }
-        requestMore();
     }
 
-    /**
-     * The record count in the header. It is verified later by the reader: here, a wrong number only leads to a wrong
-     * offset for the next request.
-     */
-    private static int recordCount(ReadBatch batch) {
-        if (batch.getBatch().size() < RECORD_COUNT_AT + Integer.BYTES) {
-            return 0;
-        }
-        int count = batch.getBatch()
-                .substring(RECORD_COUNT_AT, RECORD_COUNT_AT + Integer.BYTES)
-                .asReadOnlyByteBuffer()
-                .getInt();
-        return Math.max(0, count);
+    @Override
+    public void onSignOfLife() {
+        watch.sign();
+        listener.onReport(highWatermark);
     }
 
     private boolean hasReachedBound() {
@@ -251,7 +236,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener, ReadM
     @Override
     public void onCompleted(ReadStream from) {
         if (follow && !hasReachedBound()) {
-            onFailed(from, Failure.local("UNAVAILABLE", from.node().address() + " ended the read"));
+            onFailed(from, Failure.local("UNAVAILABLE", from.target().node().address() + " ended the read"));
             return;
         }
         end(new Item.End());
@@ -261,7 +246,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener, ReadM
     public void onFailed(ReadStream from, Failure failure) {
         stream = Optional.empty();
         watch.stop();
-        charge();
+        prefetch.detach();
         route.failed(from.target(), failure);
         boolean unsure = failure.isGone() || failure.is("BEYOND_TAIL") && offsetProven;
         if (hasReachedBound()) {
@@ -281,60 +266,11 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener, ReadM
 
     private void put(Item item) {
         queue.add(item);
-        onQueued.run();
+        listener.onNews();
     }
 
     private String what() {
         return "read of " + topic + "/" + partition + " at offset " + nextOffset;
-    }
-
-    @Override
-    public void onRoom() {
-        tasks.guard(this::requestMore);
-    }
-
-    private void requestMore() {
-        heldBack = false;
-        if (stream.isEmpty()) {
-            return;
-        }
-        int more = queuedBytes < PREFETCH_BYTES ? MAX_REQUESTED - stream.get().requested() : 0;
-        while (more > 0 && memory.admits(expectedBytes)) {
-            request(1);
-            more--;
-        }
-        if (stream.get().requested() > 0) {
-            return;
-        }
-        // No response is due from the node.
-        watch.stop();
-        if (more > 0) {
-            // Set before looking at the caller. The caller first begins to wait, and then looks at this flag. So one of
-            // the two sees the other.
-            heldBack = true;
-            if (callerWaits.getAsBoolean()) {
-                request(1);
-            } else {
-                memory.await(this);
-            }
-        }
-    }
-
-    private void request(int responses) {
-        ReadStream open = stream.orElseThrow();
-        open.request(responses);
-        heldBack = false;
-        watch.start(open.target(), this::leaveNode);
-        charge();
-    }
-
-    /** Reports to {@link ReadMemory} how much this reader holds or has requested. */
-    private void charge() {
-        long queued = closed ? 0 : queuedBytes;
-        long now = queued + stream.map(ReadStream::requested).orElse(0) * expectedBytes;
-        long before = chargedBytes;
-        chargedBytes = now;
-        memory.change(now - before);
     }
 
     /** Tells the reader when there was no response for the request timeout. The read goes on nevertheless. */

@@ -2,6 +2,7 @@
 package io.quorate.client.internal.reader;
 
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.internal.net.Arguments;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.PartitionOffsets;
 import io.quorate.client.internal.route.ReadSource;
@@ -23,6 +24,7 @@ public record ReadStart(long offset, boolean proven, long groupId) {
     /** Finds the offset for a position, if necessary by asking the cluster. Any thread. */
     public static CompletableFuture<ReadStart> at(
             Position position, Cluster cluster, String topic, int partition, ReadSource source) {
+        Arguments.requireNotNegative("partition", partition);
         if (position instanceof Position.Offset named) {
             return CompletableFuture.completedFuture(named(named.offset()));
         }

@@ -177,7 +177,7 @@ public final class Cluster {
      * A node by its id, if an address of it is known. This is the address that the node gave, unless it cannot be
      * reached there from here and has answered at another one.
      */
-    Optional<NodeConnection> node(int nodeId) {
+    public Optional<NodeConnection> node(int nodeId) {
         Optional<NodeConnection> own =
                 Optional.ofNullable(addresses.get(nodeId)).map(this::connection);
         if (own.isPresent() && !own.get().hasFailed()) {

@@ -1,20 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.reader;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.ClientConfig;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.fake.FakeCluster;
 import io.quorate.client.internal.net.ClientLoop;
 import io.quorate.client.internal.reader.ReadPump.Item;
 import io.quorate.client.internal.route.Cluster;
+import io.quorate.wire.BatchCompressor;
+import io.quorate.wire.Compression;
 import io.quorate.wire.RecordBatchBuilder;
 import java.util.HashSet;
 import java.util.OptionalLong;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -56,7 +61,14 @@ class ReadPumpTest {
         ReaderScope scope = new ReaderScope(view, new ReadMemory(config.readBufferBytes()), new HashSet<>());
         return loop.await(loop.call(() -> {
             ReadStart start = new ReadStart(0, true, 0);
-            ReadPump pump = new ReadPump(scope, FakeCluster.TOPIC, 0, FOLLOWING, start, queue, () -> false, () -> {});
+            ReadPump pump = new ReadPump(
+                    scope,
+                    new TopicPartition(FakeCluster.TOPIC, 0),
+                    FOLLOWING,
+                    start,
+                    queue,
+                    new Demand(loop),
+                    () -> {});
             pump.start();
             return pump;
         }));
@@ -79,9 +91,36 @@ class ReadPumpTest {
         }
 
         assertTrue(taken > (long) BATCHES * VALUE_BYTES, taken + " bytes");
-        long bound = ReadPump.PREFETCH_BYTES + ReadPump.MAX_REQUESTED * (VALUE_BYTES + 100L);
+        long bound = Prefetch.MAX_HELD_BYTES + Prefetch.MAX_REQUESTED * (VALUE_BYTES + 100L);
         assertTrue(mostQueued <= bound, mostQueued + " bytes queued");
-        assertTrue(mostQueued >= ReadPump.PREFETCH_BYTES, mostQueued + " bytes queued");
+        assertTrue(mostQueued >= Prefetch.MAX_HELD_BYTES, mostQueued + " bytes queued");
+    }
+
+    @Test
+    @DisplayName("counts the unpacked bytes of a batch as long as its reader is within it")
+    void unpackedBytes() throws Exception {
+        RecordBatchBuilder batch = RecordBatchBuilder.version2(100, new BatchCompressor(Compression.GZIP));
+        batch.append(5, null, new byte[VALUE_BYTES]);
+        batch.append(5, null, new byte[VALUE_BYTES]);
+        nodes.append(0, batch.buildView(7, 0, 0));
+        ReadMemory memory = new ReadMemory(config.readBufferBytes());
+        ReaderScope scope = new ReaderScope(view, memory, new HashSet<>());
+        Semaphore news = new Semaphore(0);
+        PartitionFeed feed = loop.await(loop.call(() -> new PartitionFeed(
+                scope,
+                new TopicPartition(FakeCluster.TOPIC, 0),
+                FOLLOWING,
+                ReadStart.named(0),
+                new Demand(loop),
+                news::release)));
+        loop.executeUnlessEnded(feed::start);
+        news.acquire();
+
+        feed.read(1, (record, time) -> record);
+        assertTrue(loop.await(loop.call(memory::held)) > 2 * VALUE_BYTES);
+
+        feed.read(1, (record, time) -> record);
+        assertEquals(0, loop.await(loop.call(memory::held)));
     }
 
     /** Waits until the queue is as full as it must become: the limit is reached, or all remaining chunks are there. */
@@ -93,7 +132,7 @@ class ReadPumpTest {
                 bytes += ((Item.Chunk) item).bytes();
                 chunks++;
             }
-            if (bytes >= ReadPump.PREFETCH_BYTES || chunks == chunksLeft) {
+            if (bytes >= Prefetch.MAX_HELD_BYTES || chunks == chunksLeft) {
                 return bytes;
             }
             Thread.onSpinWait();

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.consumer;
+
+import io.quorate.client.LogRecord;
+import io.quorate.client.ReceivedRecord;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A record that a consumer delivers, and where it comes from.
+ *
+ * @param groupId          see {@link Checkpoint#groupId}
+ * @param fencingToken     the generation of the consumer group in which this member got the partition. Every later
+ *                         owner has a higher one. 0 without a group
+ * @param appendTimeMillis the cluster's time when the leader accepted the record, in ms since 1970
+ * @param received         the record itself
+ */
+public record ConsumedRecord(
+        TopicPartition partition, long groupId, long fencingToken, long appendTimeMillis, ReceivedRecord received) {
+    public long offset() {
+        return received.offset();
+    }
+
+    public Optional<byte[]> key() {
+        return received.key();
+    }
+
+    public byte[] value() {
+        return received.value();
+    }
+
+    /** False for a tombstone, whose {@link #value} is empty. */
+    public boolean hasValue() {
+        return received.hasValue();
+    }
+
+    public List<LogRecord.Header> headers() {
+        return received.headers();
+    }
+
+    /** The time that the producer gave the record, in ms since 1970. */
+    public long timestampMillis() {
+        return received.timestampMillis();
+    }
+
+    /** The place right after this record: commit or store it when the record is processed. */
+    public Checkpoint checkpoint() {
+        return new Checkpoint(partition, groupId, offset() + 1);
+    }
+}

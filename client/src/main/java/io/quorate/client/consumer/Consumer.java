@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.consumer;
+
+import io.quorate.client.QuorateException;
+import io.quorate.client.ReaderConfig.Position;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Reads many partitions of one or more topics, and waits for new records. Each partition is delivered in offset order,
+ * also across changes of leader. Missing records are reported as a {@link Gap}. A partition that cannot be read holds up
+ * no other, and is tried until it can.
+ *
+ * <p>One thread at a time polls, runs or seeks. Any thread may call the other methods.
+ */
+public interface Consumer extends AutoCloseable {
+    /** Processes one record, or a list of records. */
+    @FunctionalInterface
+    interface Handler<T, E extends Exception> {
+        void handle(T delivered) throws E;
+    }
+
+    /**
+     * Returns the next records of one partition; the partitions take turns. Returns none if {@code timeout} has passed
+     * or the consumer was stopped. The records of the previous call count as processed from now on.
+     *
+     * @throws GapException at a gap, unless a {@link Gap.Handler} is set
+     * @throws QuorateException if a partition or the membership cannot go on without help
+     */
+    List<ConsumedRecord> poll(Duration timeout);
+
+    /**
+     * Calls the handler for each record, on this thread, until {@link #stop} or {@link #close}. A record counts as
+     * processed when the handler returns. If the handler throws, so does this method, and the record comes again.
+     */
+    <E extends Exception> void run(Handler<ConsumedRecord, E> handler) throws E;
+
+    /** As {@link #run}, with the records of one {@link #poll} at a time. */
+    <E extends Exception> void runBatches(Handler<List<ConsumedRecord>, E> handler) throws E;
+
+    /** Ends delivery for good, without waiting: {@link #run} returns after the present record. Commits still work. */
+    void stop();
+
+    /** The partitions that this consumer has now. */
+    Set<TopicPartition> assignment();
+
+    /** Position, lag and freshness of each assigned partition. Asks no node. */
+    Map<TopicPartition, Progress> progress();
+
+    /** Whether no further partition is on its way to this consumer, and all assigned ones have a lag of 0. */
+    boolean isCaughtUp();
+
+    /**
+     * Goes on at another position.
+     *
+     * @throws IllegalArgumentException if the partition is not assigned
+     */
+    void seek(TopicPartition partition, Position position);
+
+    /**
+     * Delivers no records of these partitions until they are resumed, even if they are assigned later or again. A member
+     * of a group keeps them as long as it polls.
+     */
+    void pause(Collection<TopicPartition> partitions);
+
+    void resume(Collection<TopicPartition> partitions);
+
+    Set<TopicPartition> paused();
+
+    /**
+     * Stops, waits for a running handler, and revokes all partitions. A member of a group then commits as its
+     * {@link ConsumerConfig.CommitMode} says, and leaves. The records of the last {@link #poll} do not count as
+     * processed, since an exception may have led here: call {@link GroupConsumer#commit()} first if they are.
+     *
+     * @throws QuorateException if the last commit failed; the consumer is closed nevertheless
+     */
+    @Override
+    void close();
+}

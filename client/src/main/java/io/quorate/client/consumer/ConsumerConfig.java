@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.consumer;
+
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.client.ReadConsistency;
+import io.quorate.client.ReaderConfig.Position;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** The settings of a consumer. Immutable: start with {@link #DEFAULT}, and each {@code with} method returns a copy. */
+public final class ConsumerConfig {
+    /** When a member of a group commits. */
+    public enum CommitMode {
+        /** Processed records are committed at intervals, before their partition is handed over, and on close. */
+        AFTER_PROCESSING,
+        /** Only the application commits records. */
+        MANUAL
+    }
+
+    public static final ConsumerConfig DEFAULT = new ConsumerConfig(new Values());
+
+    /** Changed only before a configuration holds them. */
+    private static final class Values {
+        private Position start = Position.earliest();
+        private Optional<CheckpointSource> checkpoints = Optional.empty();
+        private ReadConsistency consistency = ReadConsistency.LEADER;
+        private OptionalInt preferredNode = OptionalInt.empty();
+        private int maxPollRecords = 500;
+        private Gap.Handler gapHandler = gap -> {
+            throw new GapException(gap);
+        };
+        private PartitionListener listener = new PartitionListener() {};
+        private CommitMode commitMode = CommitMode.AFTER_PROCESSING;
+        private Duration commitInterval = Duration.ofSeconds(1);
+        private Duration sessionTimeout = Duration.ofSeconds(10);
+        private Duration processingTimeout = Duration.ofMinutes(5);
+        private Optional<String> instanceId = Optional.empty();
+
+        private Values copy() {
+            Values copy = new Values();
+            copy.start = start;
+            copy.checkpoints = checkpoints;
+            copy.consistency = consistency;
+            copy.preferredNode = preferredNode;
+            copy.maxPollRecords = maxPollRecords;
+            copy.gapHandler = gapHandler;
+            copy.listener = listener;
+            copy.commitMode = commitMode;
+            copy.commitInterval = commitInterval;
+            copy.sessionTimeout = sessionTimeout;
+            copy.processingTimeout = processingTimeout;
+            copy.instanceId = instanceId;
+            return copy;
+        }
+    }
+
+    private final Values values;
+
+    private ConsumerConfig(Values values) {
+        this.values = values;
+    }
+
+    /**
+     * Where a partition without a commit or checkpoint begins: at earliest (the default), latest or a time. A partition
+     * that is added while the consumer runs always begins at its first record.
+     */
+    public ConsumerConfig withStart(Position start) {
+        if (start instanceof Position.Offset) {
+            throw new IllegalArgumentException("each partition has its own offsets: use withCheckpoints or seek");
+        }
+        return with(copy -> copy.start = requireNonNull(start, "start"));
+    }
+
+    /** Begins each partition at the application's own checkpoint. The commits of a group then only show its lag. */
+    public ConsumerConfig withCheckpoints(CheckpointSource checkpoints) {
+        return with(copy -> copy.checkpoints = Optional.of(checkpoints));
+    }
+
+    /** Which replicas may answer. Default: only the leader. */
+    public ConsumerConfig withConsistency(ReadConsistency consistency) {
+        return with(copy -> copy.consistency = requireNonNull(consistency, "consistency"));
+    }
+
+    /** The node to read from if it can answer. It needs a consistency other than LEADER. */
+    public ConsumerConfig withPreferredNode(int preferredNode) {
+        return with(copy -> copy.preferredNode = OptionalInt.of(positive("preferredNode", preferredNode)));
+    }
+
+    /** The most records that one poll returns. Default: 500. */
+    public ConsumerConfig withMaxPollRecords(int maxPollRecords) {
+        return with(copy -> copy.maxPollRecords = positive("maxPollRecords", maxPollRecords));
+    }
+
+    /** Decides about gaps. The default throws {@link GapException}. */
+    public ConsumerConfig withGapHandler(Gap.Handler gapHandler) {
+        return with(copy -> copy.gapHandler = requireNonNull(gapHandler, "gapHandler"));
+    }
+
+    /** Hears which partitions the consumer gets and gives up. */
+    public ConsumerConfig withListener(PartitionListener listener) {
+        return with(copy -> copy.listener = requireNonNull(listener, "listener"));
+    }
+
+    /** In a group: whether the consumer commits by itself, which is the default. */
+    public ConsumerConfig withCommitMode(CommitMode commitMode) {
+        return with(copy -> copy.commitMode = requireNonNull(commitMode, "commitMode"));
+    }
+
+    /** In a group: how often the consumer commits processed records by itself. Default: 1 s. */
+    public ConsumerConfig withCommitInterval(Duration commitInterval) {
+        return with(copy -> copy.commitInterval = positive("commitInterval", commitInterval));
+    }
+
+    /** In a group: a member that is silent for this long loses its partitions. Default: 10 s. */
+    public ConsumerConfig withSessionTimeout(Duration sessionTimeout) {
+        return with(copy -> copy.sessionTimeout = positive("sessionTimeout", sessionTimeout));
+    }
+
+    /**
+     * In a group: the longest time between two polls, or in one call of a handler. After it the member leaves, and
+     * joins again with its next poll. Default: 5 minutes.
+     */
+    public ConsumerConfig withProcessingTimeout(Duration processingTimeout) {
+        return with(copy -> copy.processingTimeout = positive("processingTimeout", processingTimeout));
+    }
+
+    /**
+     * In a group: makes the member static. Its partitions wait for a process with the same id until the session ends,
+     * also after {@code close}, so a restart moves nothing.
+     */
+    public ConsumerConfig withInstanceId(String instanceId) {
+        if (instanceId.isBlank()) {
+            throw new IllegalArgumentException("instanceId is blank; name the instance, or leave the setting out");
+        }
+        return with(copy -> copy.instanceId = Optional.of(instanceId));
+    }
+
+    public Position start() {
+        return values.start;
+    }
+
+    public Optional<CheckpointSource> checkpoints() {
+        return values.checkpoints;
+    }
+
+    public ReadConsistency consistency() {
+        return values.consistency;
+    }
+
+    public OptionalInt preferredNode() {
+        return values.preferredNode;
+    }
+
+    public int maxPollRecords() {
+        return values.maxPollRecords;
+    }
+
+    public Gap.Handler gapHandler() {
+        return values.gapHandler;
+    }
+
+    public PartitionListener listener() {
+        return values.listener;
+    }
+
+    public CommitMode commitMode() {
+        return values.commitMode;
+    }
+
+    public Duration commitInterval() {
+        return values.commitInterval;
+    }
+
+    public Duration sessionTimeout() {
+        return values.sessionTimeout;
+    }
+
+    public Duration processingTimeout() {
+        return values.processingTimeout;
+    }
+
+    public Optional<String> instanceId() {
+        return values.instanceId;
+    }
+
+    private ConsumerConfig with(java.util.function.Consumer<Values> change) {
+        Values copy = values.copy();
+        change.accept(copy);
+        return new ConsumerConfig(copy);
+    }
+
+    private static int positive(String name, int value) {
+        if (value <= 0) {
+            throw new IllegalArgumentException(name + " is " + value + "; it must be more than 0");
+        }
+        return value;
+    }
+
+    private static Duration positive(String name, Duration value) {
+        if (value.compareTo(Duration.ofMillis(1)) < 0) {
+            throw new IllegalArgumentException(name + " is " + value + "; it must be at least 1 ms");
+        }
+        return value;
+    }
+}

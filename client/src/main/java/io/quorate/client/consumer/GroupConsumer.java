@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.consumer;
+
+import io.quorate.client.QuorateException;
+import java.util.Collection;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A consumer that shares its topics with the other members of a group. Each partition has one owner at a time, and a
+ * new owner begins at the last commit. A member delivers nothing while its session may have run out.
+ *
+ * <p>A commit never moves a position back, except after a {@link #seek}. So it is safe to repeat one. It fails as
+ * NOT_OWNER, UNKNOWN_MEMBER or MEMBER_FENCED if the member has lost the partition.
+ */
+public interface GroupConsumer extends Consumer {
+    /**
+     * Commits all records that were delivered, and waits until that is durable. Within a handler this includes the
+     * records that it is handling.
+     *
+     * @throws QuorateException if the commit is refused, or not answered within the request timeout
+     */
+    void commit();
+
+    /** As {@link #commit()}, for exactly these places. See {@link ConsumedRecord#checkpoint}. */
+    void commit(Collection<Checkpoint> checkpoints);
+
+    /** As {@link #commit()}, without waiting. The future is completed on the client's thread, which must not block. */
+    CompletableFuture<Void> commitAsync();
+
+    /** As {@link #commit(Collection)}, without waiting. */
+    CompletableFuture<Void> commitAsync(Collection<Checkpoint> checkpoints);
+
+    /** The {@link ConsumedRecord#fencingToken} of a partition; empty unless this member surely owns it right now. */
+    OptionalLong fencingToken(TopicPartition partition);
+
+    /** The newest generation of the group that this member has heard of. */
+    long generation();
+
+    /** The id of this member in descriptions of the group. It changes when the member has to join anew. */
+    String memberId();
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.consumer;
+
+import io.quorate.client.QuorateException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * How far a consumer is in one partition.
+ *
+ * @param position      the offset of the first record that is not processed; empty until the start is found
+ * @param highWatermark the end of the log, as a node last reported it; empty before the first report
+ * @param staleness     the age of the newest report whose end the position has reached; empty if there is none. Nodes
+ *                      report an idle partition every two seconds
+ * @param trouble       the reason why the partition cannot be read at the moment
+ */
+public record Progress(
+        OptionalLong position,
+        OptionalLong highWatermark,
+        Optional<Duration> staleness,
+        Optional<QuorateException> trouble) {
+    /** The number of records that are not processed yet; empty while that is unknown. */
+    public OptionalLong lag() {
+        return position.isPresent() && highWatermark.isPresent()
+                ? OptionalLong.of(Math.max(0, highWatermark.getAsLong() - position.getAsLong()))
+                : OptionalLong.empty();
+    }
+}

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.internal.consumer;
+
+import io.quorate.client.QuorateException;
+import io.quorate.client.consumer.Progress;
+import io.quorate.client.consumer.TopicPartition;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+
+/** One period in which a consumer has one partition, and how far it has got. Thread-safe. */
+public final class Claim {
+    /** An offset that is not known. */
+    public static final long NONE = -1;
+
+    /** The states follow each other in this order. */
+    public enum State {
+        OWNED,
+        /** The consumer is to give the partition up, and may still commit. */
+        REVOKED,
+        LOST
+    }
+
+    private final TopicPartition partition;
+    private final long groupId;
+    private final long token;
+    private final BooleanSupplier leased;
+    private final Freshness freshness = new Freshness();
+    private volatile State state = State.OWNED;
+    private Optional<QuorateException> trouble = Optional.empty();
+    private long delivered = NONE;
+    private long processed = NONE;
+    private long pinned = NONE;
+    private long committed;
+    /** Whether a commit was sent after the last one that was answered. */
+    private boolean inDoubt;
+
+    /** No commit goes below this offset. Only a seek lowers it. */
+    private long floor;
+
+    /**
+     * @param committed the group's offset, or {@link #NONE}
+     * @param leased    whether the session of the member surely lasts
+     */
+    public Claim(TopicPartition partition, long groupId, long token, long committed, BooleanSupplier leased) {
+        this.partition = partition;
+        this.groupId = groupId;
+        this.token = token;
+        this.committed = committed;
+        this.floor = committed;
+        this.leased = leased;
+    }
+
+    public TopicPartition partition() {
+        return partition;
+    }
+
+    public long groupId() {
+        return groupId;
+    }
+
+    public long token() {
+        return token;
+    }
+
+    public State state() {
+        return state;
+    }
+
+    void enter(State next) {
+        state = next;
+    }
+
+    /** Whether no other member can own the partition at this moment. */
+    public boolean isExclusive() {
+        return state != State.LOST && leased.getAsBoolean();
+    }
+
+    /** The offset after the last record that the application has got. */
+    public synchronized long deliveredOffset() {
+        return delivered;
+    }
+
+    /** The offset after the last record that the application is done with. */
+    public synchronized long processedOffset() {
+        return processed;
+    }
+
+    /** The start that is to be committed in every commit mode, because "latest" is elsewhere for the next owner. */
+    public synchronized long pinnedOffset() {
+        return committed == NONE ? pinned : NONE;
+    }
+
+    public synchronized long committedOffset() {
+        return committed;
+    }
+
+    public synchronized void onCommitted(long offset) {
+        committed = offset;
+        inDoubt = false;
+    }
+
+    public synchronized void onCommitSent() {
+        inDoubt = true;
+    }
+
+    public synchronized boolean isSurelyCommitted(long offset) {
+        return !inDoubt && committed == offset;
+    }
+
+    /** The offset to send for a commit of this one: an old commit that is repeated must not undo a newer one. */
+    public synchronized long raiseFloor(long offset) {
+        floor = Math.max(floor, offset);
+        return floor;
+    }
+
+    synchronized void dropFloor() {
+        floor = NONE;
+    }
+
+    synchronized void pin(long offset) {
+        pinned = offset;
+    }
+
+    synchronized void moveTo(long offset) {
+        delivered = offset;
+        processed = offset;
+    }
+
+    synchronized void onDelivered(long nextOffset) {
+        delivered = nextOffset;
+    }
+
+    synchronized void onProcessed() {
+        processed = delivered;
+        freshness.reach(processed);
+    }
+
+    synchronized void onReport(long highWatermark, long nowNanos) {
+        trouble = Optional.empty();
+        freshness.report(highWatermark, nowNanos);
+    }
+
+    /** Returns whether the partition was well before. */
+    synchronized boolean onTrouble(QuorateException error) {
+        boolean first = trouble.isEmpty();
+        trouble = Optional.of(error);
+        return first;
+    }
+
+    synchronized Progress progress(long nowNanos) {
+        freshness.reach(processed);
+        return new Progress(
+                processed == NONE ? OptionalLong.empty() : OptionalLong.of(processed),
+                freshness.highWatermark(),
+                freshness.staleness(nowNanos),
+                trouble);
+    }
+}

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.internal.consumer;
+
+import io.quorate.client.QuorateException;
+import io.quorate.client.QuorateException.Kind;
+import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.consumer.ConsumedRecord;
+import io.quorate.client.consumer.Gap;
+import io.quorate.client.internal.reader.PartitionFeed;
+import io.quorate.client.internal.reader.PartitionFeed.Obstacle;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Takes the records of one claimed partition in order, and stops at its gaps. Polling thread only. */
+final class Cursor {
+    /** The assigner ends the claim if the topic has really gone. */
+    private static final Set<Kind> GONE = Set.of(Kind.UNKNOWN_TOPIC, Kind.UNKNOWN_PARTITION, Kind.TOPIC_RECREATED);
+
+    private final ConsumerParts parts;
+    private final Assigner assigner;
+    private final Claim claim;
+    private final Deque<ConsumedRecord> decoded = new ArrayDeque<>();
+    private Optional<Fetch> fetch = Optional.empty();
+    /** The gap that the application has yet to accept. */
+    private Optional<Gap> gap = Optional.empty();
+    /** Where to begin as long as the claim has no offset. */
+    private Position start = Position.earliest();
+
+    private boolean paused;
+    private boolean closed;
+    /** Whether the first offset is to be committed. The loop reads it. */
+    private volatile boolean pins;
+
+    Cursor(ConsumerParts parts, Assigner assigner, Claim claim) {
+        this.parts = parts;
+        this.assigner = assigner;
+        this.claim = claim;
+        this.paused = parts.paused().contains(claim.partition());
+    }
+
+    Claim claim() {
+        return claim;
+    }
+
+    /** Begins a partition that has no commit or checkpoint. */
+    void beginAnew(Position position) {
+        pins = !(parts.config().start() instanceof Position.Earliest);
+        moveTo(position);
+    }
+
+    /** Begins before a gap. */
+    void beginAt(Gap first) {
+        pins = true;
+        gap = Optional.of(first);
+        askForTurn();
+    }
+
+    /** As {@link #moveTo}, and allows commits below the earlier ones. */
+    void seek(Position position) {
+        moveTo(position);
+        // On the loop, so that it comes after the commits that were called for before.
+        parts.onLoop(claim::dropFloor);
+    }
+
+    void moveTo(Position position) {
+        stopFetching();
+        gap = Optional.empty();
+        start = position;
+        claim.moveTo(position instanceof Position.Offset named ? named.offset() : Claim.NONE);
+        refetch(0);
+    }
+
+    /** Drops all records that are not processed, and fetches them again. */
+    void refetch(long delayNanos) {
+        stopFetching();
+        long offset = claim.processedOffset();
+        claim.moveTo(offset);
+        if (gap.isEmpty() && !closed) {
+            Position from = offset == Claim.NONE ? start : Position.offset(offset);
+            fetch = Optional.of(new Fetch(parts, claim, from, paused, this::onFound, this::askForTurn));
+            fetch.get().startIn(delayNanos);
+        }
+    }
+
+    /** Called on the loop. */
+    private void onFound(long offset) {
+        claim.moveTo(offset);
+        if (pins) {
+            pins = false;
+            claim.pin(offset);
+            assigner.onPinned(claim, offset);
+        }
+    }
+
+    private void stopFetching() {
+        fetch.ifPresent(Fetch::close);
+        fetch = Optional.empty();
+        decoded.clear();
+    }
+
+    /** Any thread. */
+    void askForTurn() {
+        parts.inbox().turns().add(this);
+    }
+
+    /** Uses a turn. All records that this method has returned before must be processed. */
+    List<ConsumedRecord> take(int maxRecords) {
+        if (closed || claim.state() != Claim.State.OWNED) {
+            return List.of();
+        }
+        if (parts.paused().contains(claim.partition()) != paused) {
+            // A paused partition gives its memory back.
+            paused = !paused;
+            refetch(0);
+        }
+        if (paused) {
+            return List.of();
+        }
+        try {
+            if (decoded.isEmpty() && gap.isEmpty()) {
+                feed().ifPresent(this::decode);
+            }
+            // Asked last, since decoding takes time.
+            return claim.isExclusive() ? deliver(maxRecords) : List.of();
+        } finally {
+            planNextTurn();
+        }
+    }
+
+    private Optional<PartitionFeed> feed() {
+        return fetch.flatMap(Fetch::feed);
+    }
+
+    private void decode(PartitionFeed feed) {
+        decoded.addAll(feed.read(
+                parts.config().maxPollRecords(),
+                (record, appendTimeMillis) -> new ConsumedRecord(
+                        claim.partition(), claim.groupId(), claim.token(), appendTimeMillis, record)));
+        Obstacle obstacle = decoded.isEmpty() ? feed.obstacle().orElse(null) : null;
+        if (obstacle instanceof Obstacle.Missing missing) {
+            gap = Optional.of(missing.gap());
+            feed.pass();
+        } else if (obstacle instanceof Obstacle.Failed failed) {
+            onFailure(feed, failed.error());
+        }
+    }
+
+    private void onFailure(PartitionFeed feed, QuorateException error) {
+        if (error.kind() == Kind.TRIMMED && error.lowWatermark().orElse(0) > feed.position() && !error.isRetriable()) {
+            gap = Optional.of(new Gap.Trimmed(
+                    claim.partition(), feed.position(), error.lowWatermark().getAsLong()));
+            stopFetching();
+            return;
+        }
+        fetch.orElseThrow().noteTrouble(error);
+        if (error.isRetriable()) {
+            feed.pass();
+            return;
+        }
+        refetch(Fetch.RETRY_NANOS);
+        if (!GONE.contains(error.kind())) {
+            throw error;
+        }
+    }
+
+    private List<ConsumedRecord> deliver(int maxRecords) {
+        gap.ifPresent(this::offer);
+        List<ConsumedRecord> records = new ArrayList<>(Math.min(maxRecords, decoded.size()));
+        while (records.size() < maxRecords && !decoded.isEmpty()) {
+            records.add(decoded.remove());
+        }
+        if (!records.isEmpty()) {
+            claim.onDelivered(records.get(records.size() - 1).offset() + 1);
+        }
+        return records;
+    }
+
+    private void offer(Gap found) {
+        parts.config().gapHandler().onGap(found);
+        // The gap is gone if the handler has sought another position.
+        if (gap.isPresent()) {
+            gap = Optional.empty();
+            claim.moveTo(found.nextOffset());
+            if (fetch.isEmpty()) {
+                refetch(0);
+            }
+        }
+    }
+
+    private void planNextTurn() {
+        if (!decoded.isEmpty() || feed().filter(PartitionFeed::isWithinBatch).isPresent()) {
+            parts.inbox().turns().addFirst(this);
+        } else if (gap.isPresent() || feed().filter(PartitionFeed::hasNews).isPresent()) {
+            askForTurn();
+        }
+    }
+
+    void close() {
+        closed = true;
+        stopFetching();
+    }
+}

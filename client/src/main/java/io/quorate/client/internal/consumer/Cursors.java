@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.internal.consumer;
+
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.client.Admin.TopicInfo;
+import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.consumer.Checkpoint;
+import io.quorate.client.consumer.CheckpointSource;
+import io.quorate.client.consumer.Consumer;
+import io.quorate.client.consumer.Gap;
+import io.quorate.client.consumer.PartitionListener;
+import io.quorate.client.consumer.TopicPartition;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+
+/**
+ * Opens and closes the cursors of a consumer as its claims change, and tells the application's listener. Polling thread
+ * only, except {@link #all}.
+ */
+final class Cursors {
+    private final ConsumerParts parts;
+    private final Assigner assigner;
+    private final PartitionListener listener;
+    private final Map<TopicPartition, Cursor> cursors = new ConcurrentHashMap<>();
+    /** Claims whose change is not carried out yet. They wait here if the application's code throws. */
+    private final Set<Claim> changed = new LinkedHashSet<>();
+    /** The partitions that existed at the start or were read since, and where the consumer left them. */
+    private final Map<TopicPartition, Checkpoint> known = new HashMap<>();
+
+    Cursors(ConsumerParts parts, Assigner assigner, List<TopicInfo> topics) {
+        this.parts = parts;
+        this.assigner = assigner;
+        this.listener = parts.config().listener();
+        for (TopicInfo topic : topics) {
+            topic.partitions().forEach(info -> {
+                TopicPartition partition = new TopicPartition(topic.name(), info.partition());
+                known.put(partition, new Checkpoint(partition, info.groupId(), 0));
+            });
+        }
+    }
+
+    /** The assigned partitions. Any thread may read the map. */
+    Map<TopicPartition, Cursor> all() {
+        return cursors;
+    }
+
+    /** Carries out the changes that the assigner has posted. */
+    void update(Consumer consumer) {
+        parts.inbox().drainTo(changed);
+        if (changed.isEmpty()) {
+            return;
+        }
+        List<Claim> ended = changed.stream()
+                .filter(claim -> claim.state() != Claim.State.OWNED)
+                .toList();
+        ended.forEach(changed::remove);
+        try {
+            giveUp(consumer, ended.stream().filter(this::isOpen).toList());
+        } finally {
+            assigner.release(ended);
+        }
+        open(consumer, List.copyOf(changed));
+    }
+
+    void giveUpAll(Consumer consumer) {
+        giveUp(consumer, cursors.values().stream().map(Cursor::claim).toList());
+    }
+
+    private boolean isOpen(Claim claim) {
+        Cursor cursor = cursors.get(claim.partition());
+        return cursor != null && cursor.claim() == claim;
+    }
+
+    private void giveUp(Consumer consumer, List<Claim> claims) {
+        List<Claim> lost = new ArrayList<>();
+        List<Claim> revoked = new ArrayList<>();
+        claims.forEach(claim -> (claim.isExclusive() ? revoked : lost).add(claim));
+        lost.forEach(this::close);
+        try {
+            tell(listener::onLost, consumer, lost);
+            tell(listener::onRevoked, consumer, revoked);
+        } finally {
+            revoked.forEach(this::close);
+        }
+    }
+
+    private void open(Consumer consumer, List<Claim> claims) {
+        boolean told = false;
+        try {
+            for (Claim claim : claims) {
+                Cursor cursor = new Cursor(parts, assigner, claim);
+                cursors.put(claim.partition(), cursor);
+                begin(cursor);
+                // Another thread may have resumed the partition before it could see this cursor.
+                cursor.askForTurn();
+            }
+            tell(listener::onAssigned, consumer, claims);
+            told = true;
+            changed.clear();
+        } finally {
+            if (!told) {
+                // The application is not ready for these partitions. The next poll offers them again.
+                claims.stream().filter(this::isOpen).forEach(this::close);
+            }
+        }
+    }
+
+    private void begin(Cursor cursor) {
+        Claim claim = cursor.claim();
+        Optional<CheckpointSource> source = parts.config().checkpoints();
+        Optional<Checkpoint> stored = source.flatMap(checkpoints -> checkpoints.load(claim.partition()));
+        Checkpoint earlier = known.get(claim.partition());
+        // An empty store asks for all records again, unless the group's commit is the only trace of where to start.
+        boolean replays = source.isPresent() && parts.config().start() instanceof Position.Earliest;
+        if (stored.isPresent()) {
+            resume(cursor, stored.get());
+        } else if (replays) {
+            cursor.seek(Position.earliest());
+        } else if (claim.committedOffset() != Claim.NONE) {
+            cursor.moveTo(Position.offset(claim.committedOffset()));
+        } else if (earlier != null && earlier.groupId() < claim.groupId()) {
+            resume(cursor, earlier);
+        } else {
+            cursor.beginAnew(
+                    earlier == null ? Position.offset(0) : parts.config().start());
+        }
+    }
+
+    private static void resume(Cursor cursor, Checkpoint checkpoint) {
+        Claim claim = cursor.claim();
+        if (checkpoint.groupId() == 0 || checkpoint.groupId() == claim.groupId()) {
+            cursor.seek(Position.offset(checkpoint.nextOffset()));
+        } else if (checkpoint.groupId() < claim.groupId()) {
+            cursor.beginAt(new Gap.Recreated(claim.partition(), checkpoint.nextOffset()));
+        } else {
+            throw new IllegalStateException("the checkpoint of " + claim.partition() + " has the group id "
+                    + checkpoint.groupId() + ", but the partition has " + claim.groupId()
+                    + "; delete the checkpoint if it comes from another cluster");
+        }
+    }
+
+    private void close(Claim claim) {
+        requireNonNull(cursors.remove(claim.partition())).close();
+        if (claim.processedOffset() != Claim.NONE) {
+            known.put(claim.partition(), new Checkpoint(claim.partition(), claim.groupId(), claim.processedOffset()));
+        }
+    }
+
+    private static void tell(BiConsumer<Consumer, Set<TopicPartition>> event, Consumer consumer, List<Claim> claims) {
+        if (!claims.isEmpty()) {
+            event.accept(
+                    consumer, claims.stream().map(Claim::partition).collect(Collectors.toCollection(TreeSet::new)));
+        }
+    }
+}

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.internal.consumer;
+
+import io.quorate.client.Admin.PartitionInfo;
+import io.quorate.client.Admin.TopicInfo;
+import io.quorate.client.consumer.TopicPartition;
+import io.quorate.client.internal.route.TopicWatch;
+import io.quorate.v1.Partition;
+import io.quorate.v1.Topic;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/** Gives a consumer without a group the partitions of its topics, also those that are added or created again. */
+public final class TopicAssigner implements Assigner, TopicWatch.Observer {
+    private final ConsumerParts parts;
+    private final List<TopicInfo> topics;
+    private final Predicate<TopicPartition> wanted;
+    private final Map<TopicPartition, Claim> claims = new HashMap<>();
+    /** By topic: the group id of its partition 0, which rises when the topic is created again. */
+    private final Map<String, Long> firstGroupIds = new HashMap<>();
+
+    public TopicAssigner(ConsumerParts parts, List<TopicInfo> topics, Predicate<TopicPartition> wanted) {
+        this.parts = parts;
+        this.topics = topics;
+        this.wanted = wanted;
+    }
+
+    @Override
+    public CompletableFuture<Void> start() {
+        return forEachTopic(topic -> {
+            assign(
+                    topic.name(),
+                    topic.partitions().stream().map(PartitionInfo::groupId).toList());
+            parts.cluster().watch(topic.name()).add(this);
+        });
+    }
+
+    @Override
+    public void onDescribed(Topic topic) {
+        List<Long> groupIds =
+                topic.getPartitionsList().stream().map(Partition::getGroupId).toList();
+        parts.inbox().together(() -> assign(topic.getName(), groupIds));
+    }
+
+    private void assign(String topic, List<Long> groupIds) {
+        long known = firstGroupIds.getOrDefault(topic, 0L);
+        if (groupIds.isEmpty() || groupIds.get(0) < known) {
+            return;
+        }
+        if (groupIds.get(0) > known) {
+            firstGroupIds.put(topic, groupIds.get(0));
+            loseAllOf(topic);
+        }
+        for (int number = 0; number < groupIds.size(); number++) {
+            TopicPartition partition = new TopicPartition(topic, number);
+            if (wanted.test(partition) && !claims.containsKey(partition)) {
+                Claim claim = new Claim(partition, groupIds.get(number), 0, Claim.NONE, () -> true);
+                claims.put(partition, claim);
+                parts.inbox().post(claim, Claim.State.OWNED);
+            }
+        }
+        parts.inbox().setComplete(Optional.of(List.copyOf(claims.values())));
+    }
+
+    private void loseAllOf(String topic) {
+        for (Claim claim : List.copyOf(claims.values())) {
+            if (claim.partition().topic().equals(topic)) {
+                claims.remove(claim.partition());
+                parts.inbox().post(claim, Claim.State.LOST);
+            }
+        }
+    }
+
+    @Override
+    public CompletableFuture<Void> close(boolean idle) {
+        return forEachTopic(topic -> parts.cluster().watch(topic.name()).remove(this));
+    }
+
+    private CompletableFuture<Void> forEachTopic(java.util.function.Consumer<TopicInfo> action) {
+        return CompletableFuture.runAsync(() -> topics.forEach(action), parts::onLoop);
+    }
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.internal.group;
+
+import io.quorate.client.QuorateException;
+import io.quorate.client.internal.consumer.Claim;
+import io.quorate.client.internal.consumer.ConsumerParts;
+import io.quorate.v1.CommitRequest;
+import io.quorate.v1.GroupServiceGrpc;
+import io.quorate.v1.MemberHello;
+import io.quorate.v1.OffsetCommit;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Sends the commits of one member, one request at a time. Commits that come meanwhile share the next request. Each
+ * request has a higher sequence, by which the coordinator ignores a late copy of an earlier one. Loop only.
+ */
+final class Committer {
+    private record Commit(Map<Claim, Long> offsets, CompletableFuture<Void> done) {}
+
+    private final Coordinators coordinators;
+    private final ConsumerParts parts;
+    private final MemberHello member;
+    private final List<Commit> waiting = new ArrayList<>();
+    private long sequence;
+    private boolean busy;
+
+    Committer(Coordinators coordinators, ConsumerParts parts, MemberHello member) {
+        this.coordinators = coordinators;
+        this.parts = parts;
+        this.member = member;
+    }
+
+    /** The future is completed after those of all earlier commits, even if there are no offsets. */
+    CompletableFuture<Void> commit(Map<Claim, Long> offsets) {
+        Commit commit = new Commit(new HashMap<>(), new CompletableFuture<>());
+        offsets.forEach((claim, offset) -> commit.offsets().put(claim, claim.raiseFloor(offset)));
+        waiting.add(commit);
+        if (!busy) {
+            busy = true;
+            parts.onLoop(this::sendWaiting);
+        }
+        return commit.done();
+    }
+
+    private void sendWaiting() {
+        busy = !waiting.isEmpty();
+        if (busy) {
+            List<Commit> commits = List.copyOf(waiting);
+            waiting.clear();
+            Map<Claim, Long> offsets = new HashMap<>();
+            commits.forEach(commit -> offsets.putAll(commit.offsets()));
+            offsets.entrySet().removeIf(entry -> entry.getKey().isSurelyCommitted(entry.getValue()));
+            send(commits, offsets, new HashMap<>());
+        }
+    }
+
+    private void send(List<Commit> commits, Map<Claim, Long> offsets, Map<Claim, Throwable> errors) {
+        if (offsets.isEmpty()) {
+            commits.forEach(commit -> settle(commit, errors));
+            sendWaiting();
+            return;
+        }
+        String group = member.getGroup();
+        offsets.keySet().forEach(Claim::onCommitSent);
+        coordinators
+                .changeAsMember(
+                        group, "commit of group '" + group + "'", GroupServiceGrpc.getCommitMethod(), request(offsets))
+                .whenComplete((response, error) -> parts.onLoop(() -> {
+                    if (error == null) {
+                        offsets.forEach(Claim::onCommitted);
+                        offsets.clear();
+                    } else {
+                        // The coordinator takes all or nothing. A deleted topic must not cost the others their commit.
+                        blamed(offsets.keySet(), error).forEach(claim -> errors.put(claim, error));
+                        offsets.keySet().removeAll(errors.keySet());
+                    }
+                    send(commits, offsets, errors);
+                }));
+    }
+
+    private CommitRequest request(Map<Claim, Long> offsets) {
+        CommitRequest.Builder request = CommitRequest.newBuilder()
+                .setGroup(member.getGroup())
+                .setMemberId(member.getMemberId())
+                .setSequence(++sequence);
+        offsets.forEach((claim, offset) -> request.addOffsets(OffsetCommit.newBuilder()
+                .setTopic(claim.partition().topic())
+                .setPartition(claim.partition().partition())
+                .setGroupId(claim.groupId())
+                .setGeneration(claim.token())
+                .setOffset(offset)));
+        return request.build();
+    }
+
+    /** The claims that the error names; all if it names none. */
+    private static Collection<Claim> blamed(Set<Claim> claims, Throwable error) {
+        if (!(error instanceof QuorateException refusal)) {
+            return claims;
+        }
+        OptionalLong number = refusal.number("partition");
+        List<Claim> named = claims.stream()
+                .filter(claim ->
+                        claim.partition().topic().equals(refusal.metadata().get("topic")))
+                .filter(claim -> number.isEmpty()
+                        || number.getAsLong() == claim.partition().partition())
+                .toList();
+        return named.isEmpty() ? claims : named;
+    }
+
+    private static void settle(Commit commit, Map<Claim, Throwable> errors) {
+        commit.offsets().keySet().stream()
+                .map(errors::get)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .ifPresentOrElse(commit.done()::completeExceptionally, () -> commit.done()
+                        .complete(null));
+    }
+}

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.internal.group;
+
+import io.quorate.client.QuorateException;
+import io.quorate.client.QuorateException.Outcome;
+import io.quorate.client.internal.net.Backoff;
+import io.quorate.client.internal.net.Durations;
+import io.quorate.client.internal.net.Failure;
+import io.quorate.client.internal.net.HostAndPort;
+import io.quorate.client.internal.net.NodeConnection;
+import io.quorate.client.internal.route.Cluster;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Leads one request or member to the coordinator of its group. Any node is asked, and its refusal names the
+ * coordinator. Loop only.
+ */
+final class CoordinatorRoute {
+    /** An election may end at any moment, so the pauses stay this short for the first seconds. */
+    private static final Duration ELECTION_PAUSE = Duration.ofMillis(40);
+
+    private static final int ELECTION_ATTEMPTS = 100;
+    /** A node that has just started takes a moment to learn which features the cluster has. */
+    private static final int ANSWERS_TO_BELIEVE_NO_FEATURE = 30;
+
+    private final Cluster cluster;
+    private final Coordinators coordinators;
+    private final String group;
+    private final Backoff electionPause = new Backoff(ELECTION_PAUSE, ELECTION_PAUSE);
+    private final Backoff backoff;
+    /** The nodes that have failed since the last success. */
+    private final Set<NodeConnection> tried = new HashSet<>();
+
+    private Optional<NodeConnection> silent = Optional.empty();
+    private Optional<Failure> lastRefusal = Optional.empty();
+    private int failures;
+
+    CoordinatorRoute(Cluster cluster, Coordinators coordinators, String group) {
+        this.cluster = cluster;
+        this.coordinators = coordinators;
+        this.group = group;
+        this.backoff = cluster.newBackoff();
+    }
+
+    Cluster cluster() {
+        return cluster;
+    }
+
+    /** The node to call now. If there is none, ask again after {@link #pauseNanos}. */
+    Optional<NodeConnection> choose() {
+        return coordinators.of(group).filter(NodeConnection::isAvailable).or(() -> cluster.candidates().stream()
+                .filter(NodeConnection::isAvailable)
+                .min(Comparator.comparing(node -> node.hasFailed() || silent.equals(Optional.of(node)))));
+    }
+
+    void succeeded(NodeConnection node) {
+        coordinators.remember(group, node);
+        tried.clear();
+        silent = Optional.empty();
+        lastRefusal = Optional.empty();
+        failures = 0;
+        backoff.reset();
+    }
+
+    boolean mayPass(Failure failure) {
+        return failure.isRetriable()
+                || failure.is("REBALANCING")
+                || failure.is("FEATURE_NOT_ENABLED") && failures < ANSWERS_TO_BELIEVE_NO_FEATURE;
+    }
+
+    /** Returns the pause before the next attempt. */
+    long failed(NodeConnection node, Failure failure) {
+        if (failure.fromServer()) {
+            lastRefusal = Optional.of(failure);
+        } else {
+            silent = Optional.of(node);
+        }
+        if (failure.is("OVERLOADED") || failure.is("DISK_FULL")) {
+            return Math.max(backoff.nextNanos(), failure.retryAfterNanos());
+        }
+        boolean first = tried.add(node);
+        coordinators.doubt(group, node);
+        Optional<NodeConnection> named = failure.is("NOT_LEADER") ? namedIn(failure) : Optional.empty();
+        named.ifPresent(coordinator -> coordinators.remember(group, coordinator));
+        boolean news = named.filter(other -> other.isAvailable() && !tried.contains(other))
+                .isPresent();
+        return news || first && failure.isTransport() ? 0 : pauseNanos();
+    }
+
+    private Optional<NodeConnection> namedIn(Failure failure) {
+        try {
+            Optional<NodeConnection> told = failure.text("leader_address")
+                    .map(text -> cluster.connection(HostAndPort.parse(text).toString()));
+            // The client may know another address of that node, one that it can reach.
+            return told.filter(node -> !node.hasFailed())
+                    .or(() -> cluster.node((int) failure.number("leader_id").orElse(0))
+                            .filter(node -> !node.hasFailed()))
+                    .or(() -> told);
+        } catch (IllegalArgumentException malformed) {
+            return Optional.empty();
+        }
+    }
+
+    long pauseNanos() {
+        return failures++ < ELECTION_ATTEMPTS ? electionPause.nextNanos() : backoff.nextNanos();
+    }
+
+    /** The error of a request that was refused for good. */
+    static QuorateException refused(String what, Failure failure, Outcome outcome) {
+        // UNIMPLEMENTED comes as this reason, without the details of a node's own refusal.
+        if (failure.is("INVALID_ARGUMENT") && !failure.fromServer()) {
+            String text =
+                    what + ": the node's release has no consumer groups; upgrade all nodes (" + failure.message() + ")";
+            return new QuorateException("FEATURE_NOT_ENABLED", text, false, Outcome.NOT_APPLIED, null);
+        }
+        return failure.toException(what + ": " + failure.message(), false, outcome);
+    }
+
+    /** The error of a request that no coordinator has answered in time. */
+    QuorateException timedOut(String what, Outcome outcome) {
+        String text = what + " did not succeed within "
+                + Durations.millis(cluster.config().requestTimeout()) + " ms";
+        String nodes = "; tried " + cluster.describeNodes();
+        return lastRefusal
+                .map(refusal -> refusal.toException(text + ": " + refusal.message() + nodes, true, outcome))
+                .orElseGet(() -> new QuorateException("UNAVAILABLE", text + nodes, true, outcome, null));
+    }
+}

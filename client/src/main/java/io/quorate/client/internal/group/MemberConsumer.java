@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.internal.group;
+
+import io.quorate.client.Admin.TopicInfo;
+import io.quorate.client.consumer.Checkpoint;
+import io.quorate.client.consumer.GroupConsumer;
+import io.quorate.client.consumer.TopicPartition;
+import io.quorate.client.internal.consumer.Claim;
+import io.quorate.client.internal.consumer.ConsumerParts;
+import io.quorate.client.internal.consumer.PollingConsumer;
+import io.quorate.client.internal.net.ClientLoop;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** Adds commits and fencing tokens to a consumer whose partitions come from a group. */
+final class MemberConsumer extends PollingConsumer implements GroupConsumer {
+    private final ClientLoop loop;
+    private final GroupAssigner group;
+
+    MemberConsumer(ConsumerParts parts, GroupAssigner group, List<TopicInfo> topics) {
+        super(parts, group, topics);
+        this.loop = parts.loop();
+        this.group = group;
+    }
+
+    @Override
+    public void commit() {
+        loop.checkNotCurrent();
+        loop.await(commitAsync());
+    }
+
+    @Override
+    public void commit(Collection<Checkpoint> checkpoints) {
+        loop.checkNotCurrent();
+        loop.await(commitAsync(checkpoints));
+    }
+
+    @Override
+    public CompletableFuture<Void> commitAsync() {
+        checkOpen();
+        Map<Claim, Long> offsets = new HashMap<>();
+        claims().forEach(claim -> offsets.put(claim, claim.deliveredOffset()));
+        offsets.values().removeIf(offset -> offset == Claim.NONE);
+        return group.commit(offsets);
+    }
+
+    @Override
+    public CompletableFuture<Void> commitAsync(Collection<Checkpoint> checkpoints) {
+        checkOpen();
+        Map<Claim, Long> offsets = new HashMap<>();
+        for (Checkpoint checkpoint : checkpoints) {
+            Optional<Claim> claim = claimOf(checkpoint.partition())
+                    .filter(owned -> checkpoint.groupId() == 0 || checkpoint.groupId() == owned.groupId());
+            if (claim.isEmpty()) {
+                return CompletableFuture.failedFuture(Membership.notOwner(checkpoint.partition()));
+            }
+            offsets.merge(claim.get(), checkpoint.nextOffset(), Math::max);
+        }
+        return group.commit(offsets);
+    }
+
+    @Override
+    public OptionalLong fencingToken(TopicPartition partition) {
+        return claimOf(partition).filter(Claim::isExclusive).stream()
+                .mapToLong(Claim::token)
+                .findFirst();
+    }
+
+    @Override
+    public long generation() {
+        return group.membership().generation();
+    }
+
+    @Override
+    public String memberId() {
+        return group.membership().id();
+    }
+}

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.internal.group;
+
+import io.quorate.client.Admin;
+import io.quorate.client.Admin.TopicInfo;
+import io.quorate.client.QuorateException.Outcome;
+import io.quorate.client.consumer.Consumer;
+import io.quorate.client.consumer.ConsumerConfig;
+import io.quorate.client.consumer.GroupConsumer;
+import io.quorate.client.consumer.TopicPartition;
+import io.quorate.client.internal.consumer.ConsumerParts;
+import io.quorate.client.internal.consumer.PollingConsumer;
+import io.quorate.client.internal.consumer.TopicAssigner;
+import io.quorate.client.internal.net.Failure;
+import io.quorate.client.internal.reader.ReaderScope;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+
+/** Opens the consumers of a client, with or without a group, and closes them with it. Thread-safe. */
+public final class OpenConsumers {
+    private final ReaderScope scope;
+    private final Admin admin;
+    private final Coordinators coordinators;
+    private final Set<Consumer> open = ConcurrentHashMap.newKeySet();
+
+    public OpenConsumers(ReaderScope scope, Admin admin) {
+        this.scope = scope;
+        this.admin = admin;
+        this.coordinators = new Coordinators(scope.cluster());
+    }
+
+    public Consumer ofTopics(List<String> names, ConsumerConfig config) {
+        return alone(describe(names), partition -> true, config);
+    }
+
+    public Consumer ofPartitions(Set<TopicPartition> partitions, ConsumerConfig config) {
+        List<TopicInfo> topics =
+                describe(partitions.stream().map(TopicPartition::topic).toList());
+        topics.forEach(topic -> partitions.forEach(partition -> checkExists(topic, partition)));
+        return alone(topics, Set.copyOf(partitions)::contains, config);
+    }
+
+    private static void checkExists(TopicInfo topic, TopicPartition partition) {
+        int count = topic.partitions().size();
+        if (topic.name().equals(partition.topic()) && partition.partition() >= count) {
+            throw Failure.refusal("UNKNOWN_PARTITION", "the topic has " + count + " partitions, counted from 0")
+                    .toException("there is no partition " + partition, Outcome.NOT_APPLIED);
+        }
+    }
+
+    private Consumer alone(List<TopicInfo> topics, Predicate<TopicPartition> wanted, ConsumerConfig config) {
+        ConsumerParts parts = ConsumerParts.of(scope, config);
+        return started(new PollingConsumer(parts, new TopicAssigner(parts, topics, wanted), topics));
+    }
+
+    public GroupConsumer inGroup(String group, List<String> names, ConsumerConfig config) {
+        List<TopicInfo> topics = describe(names);
+        ConsumerParts parts = ConsumerParts.of(scope, config);
+        GroupAssigner assigner = new GroupAssigner(
+                parts, coordinators, group, topics.stream().map(TopicInfo::name).toList());
+        return started(new MemberConsumer(parts, assigner, topics));
+    }
+
+    private List<TopicInfo> describe(List<String> names) {
+        if (names.isEmpty()) {
+            throw new IllegalArgumentException("a consumer needs at least one topic or partition");
+        }
+        Failure.prepare();
+        return names.stream().distinct().map(admin::describeTopic).toList();
+    }
+
+    private <C extends PollingConsumer> C started(C consumer) {
+        CompletableFuture<Void> closed = consumer.start();
+        open.add(consumer);
+        closed.thenRun(() -> open.remove(consumer));
+        return consumer;
+    }
+
+    /** Closes all consumers. Returns the exceptions of their last commits and of their listeners. */
+    public List<RuntimeException> closeAll() {
+        List<RuntimeException> failures = new ArrayList<>();
+        open.forEach(Consumer::stop);
+        for (Consumer consumer : open) {
+            try {
+                consumer.close();
+            } catch (RuntimeException e) {
+                failures.add(e);
+            }
+        }
+        return failures;
+    }
+}

@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.consumer;
+
+import static io.quorate.client.consumer.ScriptedCoordinator.grant;
+import static io.quorate.client.consumer.ScriptedCoordinator.refusal;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
+import io.quorate.client.QuorateException.Kind;
+import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.consumer.ConsumerConfig.CommitMode;
+import io.quorate.client.fake.FakeCluster;
+import io.quorate.v1.MemberHello;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("A member of a group")
+class GroupConsumerTest extends ConsumerFixture {
+    private final List<String> events = coordinator.events;
+
+    /** The member gets partition 0 with the token 7. That has three records, of which the first is committed. */
+    private GroupConsumer join(ConsumerConfig settings) {
+        append(0, 3);
+        coordinator.assign(grant(0, 7).setCommitted(1));
+        return client.consumer("billing", FakeCluster.TOPIC, settings.withMaxPollRecords(1));
+    }
+
+    @Test
+    @DisplayName("begins at the last commit, and commits processed records at intervals")
+    void commitsByItself() {
+        GroupConsumer member = join(config.withCommitInterval(MOMENT));
+
+        assertEquals("0@1 0@2", read(member, 2));
+
+        assertEquals(OptionalLong.of(7), member.fencingToken(FIRST));
+        idleUntil(member, () -> events.contains("commit 0@3"));
+    }
+
+    @Test
+    @DisplayName("does not commit the records of its last poll on close, since their processing may have failed")
+    void closeAfterPoll() {
+        GroupConsumer member = join(config);
+        read(member, 2);
+
+        Thread.currentThread().interrupt();
+        member.close();
+
+        assertTrue(Thread.interrupted());
+        assertEquals(List.of("commit 0@2", "leave"), events);
+    }
+
+    @Test
+    @DisplayName("that is closed by its handler commits that handler's record, and leaves")
+    void closeInHandler() {
+        GroupConsumer member = join(config);
+
+        member.run(record -> member.close());
+
+        assertEquals(List.of("commit 0@2", "leave"), events);
+    }
+
+    @Test
+    @DisplayName("commits a moving partition before it releases it, and does not touch the others")
+    void handOver() {
+        GroupConsumer member = join(config);
+        append(1, 2);
+        coordinator.assign(grant(0, 7), grant(1, 8));
+        read(member, 4);
+        heard.clear();
+        coordinator.commitRefusals.addAll(Collections.nCopies(3, refusal("LEADERSHIP_LOST", Map.of())));
+
+        coordinator.assign(grant(0, 7));
+        idleUntil(member, () -> events.contains("release 1"));
+
+        assertEquals(List.of("commit 1@2", "release 1"), events);
+        assertEquals(List.of("revoked [orders/1]"), heard);
+        assertFalse(cluster.requests.contains("Reset read@1"));
+    }
+
+    @Test
+    @DisplayName("repeats nothing if a revocation is taken back with an older offset")
+    void revocationTakenBack() {
+        GroupConsumer member = join(config);
+        read(member, 2);
+        coordinator.assign();
+        idleUntil(member, () -> events.contains("release 0"));
+
+        coordinator.assign(grant(0, 7).setCommitted(1));
+        append(0, 1);
+
+        assertEquals("0@3", read(member, 1));
+    }
+
+    @Test
+    @DisplayName("delivers no fetched record while its session may be over, and goes on if it was not")
+    void lease() {
+        GroupConsumer member = join(config.withSessionTimeout(Duration.ofMillis(300)));
+        assertEquals("0@1", read(member, 1));
+
+        coordinator.silent = true;
+        Consumer bystander = client.consumerOfPartitions(Set.of(SECOND), ConsumerConfig.DEFAULT);
+        idleUntil(bystander, () -> member.fencingToken(FIRST).isEmpty());
+        assertEquals(List.of(), member.poll(MOMENT));
+
+        coordinator.silent = false;
+        assertEquals("0@2", read(member, 1));
+        assertEquals(List.of("assigned [orders/0]"), heard);
+    }
+
+    @Test
+    @DisplayName("that was removed loses its partitions, cannot commit them, and joins with a new id")
+    void removed() {
+        GroupConsumer member = join(config);
+        read(member, 2);
+        String id = member.memberId();
+
+        coordinator.expel("UNKNOWN_MEMBER");
+        idleUntil(member, () -> coordinator.hellos.stream()
+                .anyMatch(hello -> !hello.getMemberId().equals(id)));
+
+        assertEquals(List.of("assigned [orders/0]", "lost [orders/0]"), heard);
+        List<Checkpoint> late = List.of(new Checkpoint(FIRST, 1, 3));
+        assertEquals(
+                Kind.NOT_OWNER,
+                assertThrows(QuorateException.class, () -> member.commit(late)).kind());
+        assertEquals(List.of("leave"), events);
+    }
+
+    @Test
+    @DisplayName("leaves while its application hangs, without committing the record in its hands, and comes back")
+    void hang() throws Exception {
+        GroupConsumer member = join(config.withProcessingTimeout(Duration.ofMillis(400)));
+        read(member, 2);
+
+        cluster.awaitRequests("leave", 1);
+
+        assertEquals(List.of("commit 0@2", "leave"), events);
+        coordinator.assign(grant(0, 9).setCommitted(2));
+        assertEquals("0@2", read(member, 1));
+        assertEquals(List.of("assigned [orders/0]", "lost [orders/0]", "assigned [orders/0]"), heard);
+    }
+
+    @Test
+    @DisplayName("that has an heir commits, leaves its partitions to it, and fails")
+    void fenced() throws Exception {
+        GroupConsumer member = join(config.withInstanceId("worker-1"));
+        read(member, 2);
+
+        coordinator.expel("MEMBER_FENCED");
+
+        assertEquals(
+                Kind.MEMBER_FENCED,
+                assertThrows(QuorateException.class, () -> read(member, 1)).kind());
+        cluster.awaitRequests("leave and keep", 1);
+        assertEquals(List.of("commit 0@3", "leave and keep"), events);
+    }
+
+    @Test
+    @DisplayName("reads on without a coordinator, and commits to the next one as the same member")
+    void coordinatorChanges() {
+        GroupConsumer member = join(config);
+        read(member, 1);
+
+        cluster.node(3).kill();
+        assertEquals("0@2", read(member, 1));
+        CompletableFuture<Void> commit = member.commitAsync();
+        coordinator.nodeId = 2;
+
+        commit.join();
+        idleUntil(member, () -> coordinator.hellos.stream().anyMatch(MemberHello::getResume));
+        assertEquals(List.of("commit 0@3"), events);
+        assertEquals(List.of("assigned [orders/0]"), heard);
+    }
+
+    @Test
+    @DisplayName("moves a position back only after a seek, and keeps the sequence of a commit that it retries")
+    void oldCommit() {
+        GroupConsumer member = join(config.withCommitMode(CommitMode.MANUAL));
+        read(member, 2);
+        coordinator.commitRefusals.add(refusal("LEADERSHIP_LOST", Map.of()));
+
+        member.commit();
+        member.commit(List.of(new Checkpoint(FIRST, 1, 2)));
+        member.seek(FIRST, Position.offset(0));
+        member.commit();
+
+        assertEquals(List.of("commit 0@3", "commit 0@0"), events);
+        assertEquals(List.of(1L, 1L, 2L), coordinator.sequences);
+    }
+
+    @Test
+    @DisplayName("commits the other partitions if the coordinator refuses one")
+    void partlyRefused() {
+        GroupConsumer member = join(config);
+        append(1, 1);
+        coordinator.assign(grant(0, 7), grant(1, 8));
+        read(member, 3);
+        coordinator.commitRefusals.add(refusal("NOT_OWNER", Map.of("topic", FakeCluster.TOPIC, "partition", "1")));
+
+        assertEquals(
+                Kind.NOT_OWNER,
+                assertThrows(QuorateException.class, member::commit).kind());
+
+        assertEquals(List.of("commit 0@3"), events);
+    }
+
+    @Test
+    @DisplayName("with manual commits stores where \"latest\" was, and nothing else by itself")
+    void manual() {
+        append(0, 3);
+        coordinator.assign(grant(0, 7));
+        GroupConsumer member = client.consumer(
+                "billing",
+                FakeCluster.TOPIC,
+                config.withCommitMode(CommitMode.MANUAL).withStart(Position.latest()));
+        idleUntil(member, () -> !events.isEmpty());
+        append(0, 1);
+        assertEquals("0@3", read(member, 1));
+        member.poll(Duration.ZERO);
+
+        member.close();
+
+        assertEquals(List.of("commit 0@3", "leave"), events);
+    }
+
+    @Test
+    @DisplayName("is told at once that the nodes are too old for groups")
+    void releasedNodes() {
+        try (FakeCluster old = new FakeCluster(1, 1);
+                QuorateClient other = QuorateClient.connect(old.uri())) {
+            assertEquals(
+                    Kind.FEATURE_NOT_ENABLED,
+                    assertThrows(QuorateException.class, () -> other.consumer("billing", FakeCluster.TOPIC, config))
+                            .kind());
+        }
+    }
+}

@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.consumer;
+
+import io.grpc.BindableService;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.client.fake.FakeCluster;
+import io.quorate.v1.AssignedPartition;
+import io.quorate.v1.Assignment;
+import io.quorate.v1.CommitRequest;
+import io.quorate.v1.CommitResponse;
+import io.quorate.v1.GroupServiceGrpc;
+import io.quorate.v1.JoinRequest;
+import io.quorate.v1.JoinResponse;
+import io.quorate.v1.LeaveRequest;
+import io.quorate.v1.LeaveResponse;
+import io.quorate.v1.MemberHeartbeat;
+import io.quorate.v1.MemberHello;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** The coordinator of one member at a time. The test decides its assignments and faults. */
+final class ScriptedCoordinator {
+    /** Commits, changes of the held partitions, and leaves, in the order of their arrival. */
+    final List<String> events = new CopyOnWriteArrayList<>();
+
+    final List<MemberHello> hellos = new CopyOnWriteArrayList<>();
+    /** Of every commit that reached the coordinator, also the refused ones. */
+    final List<Long> sequences = new CopyOnWriteArrayList<>();
+
+    final Queue<StatusRuntimeException> commitRefusals = new ConcurrentLinkedQueue<>();
+    volatile FakeCluster cluster;
+    volatile int nodeId = 3;
+    /** Hellos and heartbeats get no answer. */
+    volatile boolean silent;
+
+    private Assignment assignment = Assignment.newBuilder().setPending(true).build();
+    private Member member;
+
+    static AssignedPartition.Builder grant(int partition, long token) {
+        return AssignedPartition.newBuilder()
+                .setTopic(FakeCluster.TOPIC)
+                .setPartition(partition)
+                .setGroupId(partition + 1L)
+                .setGeneration(token);
+    }
+
+    static StatusRuntimeException refusal(String reason, Map<String, String> metadata) {
+        return FakeCluster.refusal(Status.Code.FAILED_PRECONDITION, reason, "refused by the test", metadata);
+    }
+
+    synchronized void assign(AssignedPartition.Builder... grants) {
+        Assignment.Builder next = Assignment.newBuilder().setGeneration(assignment.getGeneration() + 1);
+        Arrays.stream(grants).forEach(next::addPartitions);
+        assignment = next.build();
+        if (member != null) {
+            member.answer();
+        }
+    }
+
+    synchronized void expel(String reason) {
+        member.responses.onError(refusal(reason, Map.of()));
+        member = null;
+        assignment = assignment.toBuilder().clearPartitions().build();
+    }
+
+    private void note(String event) {
+        events.add(event);
+        cluster.note(event);
+    }
+
+    List<BindableService> servicesOf(int id) {
+        return List.of(new Service(id));
+    }
+
+    private final class Service extends GroupServiceGrpc.GroupServiceImplBase {
+        private final int id;
+
+        private Service(int id) {
+            this.id = id;
+        }
+
+        private boolean redirects(StreamObserver<?> responses) {
+            int coordinator = nodeId;
+            if (id != coordinator) {
+                responses.onError(cluster.notLeader(coordinator, 1));
+            }
+            return id != coordinator;
+        }
+
+        @Override
+        public StreamObserver<JoinRequest> join(StreamObserver<JoinResponse> responses) {
+            ((ServerCallStreamObserver<JoinResponse>) responses).setOnCancelHandler(() -> {});
+            return new Member(responses, !redirects(responses));
+        }
+
+        @Override
+        public void commit(CommitRequest request, StreamObserver<CommitResponse> responses) {
+            if (redirects(responses)) {
+                return;
+            }
+            sequences.add(request.getSequence());
+            StatusRuntimeException refusal = commitRefusals.poll();
+            if (refusal != null) {
+                responses.onError(refusal);
+                return;
+            }
+            request.getOffsetsList().forEach(each -> note("commit " + each.getPartition() + "@" + each.getOffset()));
+            responses.onNext(CommitResponse.getDefaultInstance());
+            responses.onCompleted();
+        }
+
+        @Override
+        public void leave(LeaveRequest request, StreamObserver<LeaveResponse> responses) {
+            if (!redirects(responses)) {
+                note(request.getKeepPartitions() ? "leave and keep" : "leave");
+                responses.onNext(LeaveResponse.getDefaultInstance());
+                responses.onCompleted();
+            }
+        }
+    }
+
+    private final class Member implements StreamObserver<JoinRequest> {
+        private final StreamObserver<JoinResponse> responses;
+        private final boolean served;
+        private final Set<Long> granted = new TreeSet<>();
+        private MemberHello hello;
+        private long acknowledged;
+
+        private Member(StreamObserver<JoinResponse> responses, boolean served) {
+            this.responses = responses;
+            this.served = served;
+        }
+
+        @Override
+        public void onNext(JoinRequest request) {
+            synchronized (ScriptedCoordinator.this) {
+                if (served && !silent && request.hasHello()) {
+                    hello = request.getHello();
+                    hellos.add(hello);
+                    member = this;
+                }
+                if (member == this && !silent) {
+                    acknowledged = request.getHeartbeat().getSequence();
+                    noteReleases(request.getHeartbeat());
+                    answer();
+                }
+            }
+        }
+
+        private void noteReleases(MemberHeartbeat heartbeat) {
+            for (long groupId : List.copyOf(granted)) {
+                if (heartbeat.getGeneration() == assignment.getGeneration()
+                        && !heartbeat.getHeldList().contains(groupId)) {
+                    granted.remove(groupId);
+                    note("release " + (groupId - 1));
+                }
+            }
+        }
+
+        private void answer() {
+            assignment.getPartitionsList().forEach(each -> granted.add(each.getGroupId()));
+            responses.onNext(JoinResponse.newBuilder()
+                    .setAcknowledged(acknowledged)
+                    .setSessionTimeoutMs(hello.getSessionTimeoutMs())
+                    .setHeartbeatIntervalMs(20)
+                    .setAssignment(assignment)
+                    .build());
+        }
+
+        @Override
+        public void onError(Throwable cancelled) {}
+
+        @Override
+        public void onCompleted() {}
+    }
+}
