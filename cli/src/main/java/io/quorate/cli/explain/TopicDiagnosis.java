@@ -45,7 +45,8 @@ final class TopicDiagnosis {
 
     private static Explanation missing(Evidence evidence, String name) {
         List<String> facts = new ArrayList<>();
-        facts.add("asked: " + Diagnosis.names(List.copyOf(evidence.answers().keySet())));
+        facts.add("asked: "
+                + PartitionEvidence.names(List.copyOf(evidence.answers().keySet())));
         if (!evidence.cluster().metadata().hasLeader()) {
             facts.add("the registry of topics has no leader now: these nodes may not know a new topic yet");
         }
