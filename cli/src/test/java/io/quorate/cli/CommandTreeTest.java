@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli;
 
+import org.junit.jupiter.api.AfterEach;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -31,13 +32,19 @@ class CommandTreeTest {
     @TempDir
     Path directory;
 
-    private CliUnderTest cli;
+    private ClosedPort closed;
+private CliUnderTest cli;
 
     @BeforeEach
-    void setUp() {
-        // Port 1 of the loopback interface refuses connections at once.
-        cli = new CliUnderTest(directory, Map.of("QUORATE_BOOTSTRAP", "127.0.0.1:1"));
-    }
+    void setUp() throws IOException {
+closed = new ClosedPort();
+        cli = new CliUnderTest(directory, Map.of("QUORATE_BOOTSTRAP", closed.address()));
+}
+
+@AfterEach
+void releasePort() throws IOException {
+closed.close();
+}
 
     @ParameterizedTest
     @ValueSource(
@@ -106,7 +113,7 @@ class CommandTreeTest {
     @ParameterizedTest
     @CsvSource({
         "cluster status,6,UNAVAILABLE",
-        "health 127.0.0.1:1,6,UNAVAILABLE",
+        "health ADDRESS,6,UNAVAILABLE",
         "append demo missing.txt,4,NO_SUCH_FILE",
         "log inspect .,4,NO_LOG",
         "log verify missing,4,NO_LOG",
@@ -120,7 +127,7 @@ class CommandTreeTest {
     })
     @DisplayName("reports failures with reason and exit code, and without a stack trace")
     void failures(String line, int exitCode, String reason) {
-        Ran ran = cli.run(line.split(" "));
+        Ran ran = cli.run(line.replace("ADDRESS", closed.address()).split(" "));
 
         assertEquals(exitCode, ran.exitCode(), ran.err());
         assertTrue(ran.err().startsWith("error[" + reason + "]: "), ran.err());

@@ -262,7 +262,7 @@ class VerbsOnOneNodeTest {
 
     @Test
     @DisplayName("print the names for completion, and none without a cluster")
-    void names() {
+    void names() throws IOException {
         cli().run("topic", "create", "tab-one");
         cli().run("topic", "create", "tab-two", "-p", "2");
 
@@ -271,7 +271,9 @@ class VerbsOnOneNodeTest {
         assertEquals(new Ran(0, "tab-two/0\ntab-two/1\n", ""), cli().run("names", "PARTITION", "tab-two/"));
         assertEquals(new Ran(0, "1\n", ""), cli().run("names", "NODE"));
         assertEquals(new Ran(0, "2,1\n", ""), cli().run("names", "NODE", "2,"));
-        assertEquals(new Ran(0, "", ""), cli().run("names", "NODE", "--bootstrap=127.0.0.1:1"));
+        try (ClosedPort closed = new ClosedPort()) {
+assertEquals(new Ran(0, "", ""), cli().run("names", "NODE", "--bootstrap=" + closed.address()));
+}
         assertEquals(new Ran(0, "", ""), cli().run("names", "NODE", "--bootstrap=127.0.0.1:x"));
     }
 

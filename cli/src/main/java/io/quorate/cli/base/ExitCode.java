@@ -26,7 +26,7 @@ public final class ExitCode {
     public static int ofReason(String reason) {
         return switch (reason) {
             case "INVALID_ARGUMENT" -> USAGE;
-            case "UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "TOPIC_RECREATED", "UNKNOWN_NODE" -> NOT_FOUND;
+            case "UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "TOPIC_RECREATED", "UNKNOWN_NODE", "UNKNOWN_GROUP" -> NOT_FOUND;
             case "TOPIC_EXISTS",
                     "FENCED",
                     "PRODUCER_FENCED",
@@ -35,7 +35,7 @@ public final class ExitCode {
                     "TRIMMED",
                     "BEYOND_TAIL",
                     "NOT_ENOUGH_NODES",
-                    "CHANGE_REFUSED" -> PRECONDITION;
+                    "CHANGE_REFUSED", "OFFSET_CONFLICT", "FEATURE_NOT_ENABLED", "UNKNOWN_MEMBER", "MEMBER_FENCED", "NOT_OWNER", "GROUP_NOT_EMPTY", "GROUP_CONFLICT", "LIMIT_REACHED" -> PRECONDITION;
             case "UNAVAILABLE",
                     "NOT_LEADER",
                     "NO_LEADER",
@@ -44,7 +44,7 @@ public final class ExitCode {
                     "DISK_FULL",
                     "SHUTTING_DOWN",
                     "REPLICA_FAILED",
-                    "NO_QUORUM",
+                    "NO_QUORUM", "REBALANCING",
                     "DEADLINE_EXCEEDED" -> UNAVAILABLE;
             default -> FAILED;
         };

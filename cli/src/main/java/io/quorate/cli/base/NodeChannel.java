@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.base;
 
+import io.quorate.wire.Forwarding;
+import io.grpc.stub.MetadataUtils;
+import io.grpc.Metadata;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.quorate.wire.GrpcTarget;
@@ -11,8 +14,11 @@ public final class NodeChannel {
 
     /** Opens a direct channel, which ignores any proxy that the JVM uses for the web. The caller shuts it down. */
     public static ManagedChannel to(String address) {
+        // These verbs ask for the answer of this very node, so it must not pass a request on to a leader.
+        Metadata headers = new Metadata();
+        headers.put(Forwarding.HEADER, Forwarding.NEVER);
         return NettyChannelBuilder.forTarget(GrpcTarget.of(address))
-                .usePlaintext()
+                .usePlaintext().intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
                 .proxyDetector(any -> null)
                 .directExecutor()
                 .disableServiceConfigLookUp()

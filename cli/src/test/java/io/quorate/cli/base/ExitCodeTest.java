@@ -28,7 +28,7 @@ class ExitCodeTest {
                 Map.entry("UNKNOWN_TOPIC", 4),
                 Map.entry("UNKNOWN_PARTITION", 4),
                 Map.entry("TOPIC_RECREATED", 4),
-                Map.entry("UNKNOWN_NODE", 4),
+                Map.entry("UNKNOWN_NODE", 4), Map.entry("UNKNOWN_GROUP", 4),
                 Map.entry("FENCED", 5),
                 Map.entry("PRODUCER_FENCED", 5),
                 Map.entry("OUT_OF_SEQUENCE", 5),
@@ -37,7 +37,7 @@ class ExitCodeTest {
                 Map.entry("TRIMMED", 5),
                 Map.entry("BEYOND_TAIL", 5),
                 Map.entry("NOT_ENOUGH_NODES", 5),
-                Map.entry("CHANGE_REFUSED", 5),
+                Map.entry("CHANGE_REFUSED", 5), Map.entry("OFFSET_CONFLICT", 5), Map.entry("FEATURE_NOT_ENABLED", 5), Map.entry("UNKNOWN_MEMBER", 5), Map.entry("MEMBER_FENCED", 5), Map.entry("NOT_OWNER", 5), Map.entry("GROUP_NOT_EMPTY", 5), Map.entry("GROUP_CONFLICT", 5), Map.entry("LIMIT_REACHED", 5),
                 Map.entry("NOT_LEADER", 6),
                 Map.entry("NO_LEADER", 6),
                 Map.entry("LEADERSHIP_LOST", 6),
@@ -45,12 +45,12 @@ class ExitCodeTest {
                 Map.entry("DISK_FULL", 6),
                 Map.entry("SHUTTING_DOWN", 6),
                 Map.entry("REPLICA_FAILED", 6),
-                Map.entry("NO_QUORUM", 6),
+                Map.entry("NO_QUORUM", 6), Map.entry("REBALANCING", 6),
                 Map.entry("DEADLINE_EXCEEDED", 6),
                 Map.entry("RECORD_TOO_LARGE", 1),
                 Map.entry("CORRUPT_BATCH", 1),
                 Map.entry("CORRUPT_REPLICA", 1),
-                Map.entry("INTERNAL", 1),
+                Map.entry("INTERNAL", 1), Map.entry("FORBIDDEN", 1),
                 Map.entry("UNSPECIFIED", 1)));
 
         Map<String, Integer> actual = Arrays.stream(ErrorReason.values())
