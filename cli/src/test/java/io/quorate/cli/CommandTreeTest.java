@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli;
 
-import org.junit.jupiter.api.AfterEach;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -33,18 +33,18 @@ class CommandTreeTest {
     Path directory;
 
     private ClosedPort closed;
-private CliUnderTest cli;
+    private CliUnderTest cli;
 
     @BeforeEach
     void setUp() throws IOException {
-closed = new ClosedPort();
+        closed = new ClosedPort();
         cli = new CliUnderTest(directory, Map.of("QUORATE_BOOTSTRAP", closed.address()));
-}
+    }
 
-@AfterEach
-void releasePort() throws IOException {
-closed.close();
-}
+    @AfterEach
+    void releasePort() throws IOException {
+        closed.close();
+    }
 
     @ParameterizedTest
     @ValueSource(

@@ -272,8 +272,8 @@ class VerbsOnOneNodeTest {
         assertEquals(new Ran(0, "1\n", ""), cli().run("names", "NODE"));
         assertEquals(new Ran(0, "2,1\n", ""), cli().run("names", "NODE", "2,"));
         try (ClosedPort closed = new ClosedPort()) {
-assertEquals(new Ran(0, "", ""), cli().run("names", "NODE", "--bootstrap=" + closed.address()));
-}
+            assertEquals(new Ran(0, "", ""), cli().run("names", "NODE", "--bootstrap=" + closed.address()));
+        }
         assertEquals(new Ran(0, "", ""), cli().run("names", "NODE", "--bootstrap=127.0.0.1:x"));
     }
 

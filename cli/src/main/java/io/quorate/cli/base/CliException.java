@@ -65,10 +65,11 @@ public final class CliException extends RuntimeException {
             case "UNKNOWN_TOPIC" -> "quorate topic list shows the topics, quorate topic create NAME makes one";
             case "UNKNOWN_PARTITION" -> "quorate topic describe NAME shows the partitions";
             case "TOPIC_EXISTS" -> "quorate topic describe NAME shows it, quorate topic alter NAME changes it";
-case "UNKNOWN_GROUP" -> "quorate group list shows the groups";
-case "GROUP_NOT_EMPTY" -> "stop the members first; quorate group describe NAME shows them";
-case "GROUP_CONFLICT", "MEMBER_FENCED", "NOT_OWNER", "UNKNOWN_MEMBER" -> "quorate group describe NAME shows the members and their partitions";
-case "FEATURE_NOT_ENABLED" -> "quorate node list shows the release of each node";
+            case "UNKNOWN_GROUP" -> "quorate group list shows the groups";
+            case "GROUP_NOT_EMPTY" -> "stop the members first; quorate group describe NAME shows them";
+            case "GROUP_CONFLICT", "MEMBER_FENCED", "NOT_OWNER", "UNKNOWN_MEMBER" ->
+                "quorate group describe NAME shows the members and their partitions";
+            case "FEATURE_NOT_ENABLED" -> "quorate node list shows the release of each node";
             case "TRIMMED" -> "read from start";
             case "BEYOND_TAIL" -> "quorate cluster status shows where each partition ends; --from end begins there";
             case "RECORD_TOO_LARGE" ->

@@ -35,7 +35,15 @@ public final class ExitCode {
                     "TRIMMED",
                     "BEYOND_TAIL",
                     "NOT_ENOUGH_NODES",
-                    "CHANGE_REFUSED", "OFFSET_CONFLICT", "FEATURE_NOT_ENABLED", "UNKNOWN_MEMBER", "MEMBER_FENCED", "NOT_OWNER", "GROUP_NOT_EMPTY", "GROUP_CONFLICT", "LIMIT_REACHED" -> PRECONDITION;
+                    "CHANGE_REFUSED",
+                    "OFFSET_CONFLICT",
+                    "FEATURE_NOT_ENABLED",
+                    "UNKNOWN_MEMBER",
+                    "MEMBER_FENCED",
+                    "NOT_OWNER",
+                    "GROUP_NOT_EMPTY",
+                    "GROUP_CONFLICT",
+                    "LIMIT_REACHED" -> PRECONDITION;
             case "UNAVAILABLE",
                     "NOT_LEADER",
                     "NO_LEADER",
@@ -44,7 +52,8 @@ public final class ExitCode {
                     "DISK_FULL",
                     "SHUTTING_DOWN",
                     "REPLICA_FAILED",
-                    "NO_QUORUM", "REBALANCING",
+                    "NO_QUORUM",
+                    "REBALANCING",
                     "DEADLINE_EXCEEDED" -> UNAVAILABLE;
             default -> FAILED;
         };

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.base;
 
-import io.quorate.wire.Forwarding;
-import io.grpc.stub.MetadataUtils;
-import io.grpc.Metadata;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.quorate.wire.Forwarding;
 import io.quorate.wire.GrpcTarget;
 
 /** Connects a verb with one node, for requests that the client library does not offer. */
@@ -18,7 +18,8 @@ public final class NodeChannel {
         Metadata headers = new Metadata();
         headers.put(Forwarding.HEADER, Forwarding.NEVER);
         return NettyChannelBuilder.forTarget(GrpcTarget.of(address))
-                .usePlaintext().intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .usePlaintext()
+                .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
                 .proxyDetector(any -> null)
                 .directExecutor()
                 .disableServiceConfigLookUp()

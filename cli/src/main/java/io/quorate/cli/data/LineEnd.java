@@ -2,6 +2,7 @@
 package io.quorate.cli.data;
 
 import io.quorate.client.LogRecord;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -20,6 +21,6 @@ final class LineEnd {
     }
 
     static boolean isNone(List<LogRecord.Header> headers) {
-        return headers.stream().anyMatch(header -> header.name().equals(HEADER) && header.value().length == 0);
+        return headers.stream().anyMatch(header -> header.name().equals(HEADER) && Arrays.equals(header.value(), NONE));
     }
 }

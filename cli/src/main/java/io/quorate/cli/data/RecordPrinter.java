@@ -9,6 +9,7 @@ import io.quorate.client.ReceivedRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,9 @@ final class RecordPrinter {
         RAW,
         JSON
     }
+
+    /** Raw output cannot tell a null value from an empty one; JSON can. */
+    private static final byte[] NO_VALUE = {};
 
     private final Terminal terminal;
     private final String topic;
@@ -44,7 +48,8 @@ final class RecordPrinter {
         if (owesNewline) {
             terminal.write('\n');
         }
-        byte[] line = keySeparator == null ? record.value() : keySeparator.join(record.key(), record.value());
+        byte[] value = Objects.requireNonNullElse(record.value(), NO_VALUE);
+        byte[] line = keySeparator == null ? value : keySeparator.join(record.key(), value);
         terminal.write(line, 0, line.length);
         owesNewline = LineEnd.isNone(record.headers());
         if (!owesNewline) {

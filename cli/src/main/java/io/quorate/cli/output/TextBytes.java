@@ -7,13 +7,18 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Shows the bytes of records: as text if they are UTF-8, else in base64. */
 public final class TextBytes {
     private TextBytes() {}
 
     /** Adds the bytes to a JSON object: under {@code name} if they are UTF-8, else under {@code nameBase64}. */
-    public static void put(Map<String, Object> object, String name, byte[] bytes) {
+    public static void put(Map<String, Object> object, String name, byte @Nullable [] bytes) {
+        if (bytes == null) {
+            object.put(name, null);
+            return;
+        }
         Optional<String> text = decode(bytes);
         if (text.isPresent()) {
             object.put(name, text.get());
@@ -23,7 +28,10 @@ public final class TextBytes {
     }
 
     /** The bytes as a JSON string, which has no control characters; or as {@code base64:...}. */
-    public static String quoted(byte[] bytes) {
+    public static String quoted(byte @Nullable [] bytes) {
+        if (bytes == null) {
+            return "null";
+        }
         return decode(bytes)
                 .map(Json::write)
                 .orElseGet(() -> "base64:" + Base64.getEncoder().encodeToString(bytes));
