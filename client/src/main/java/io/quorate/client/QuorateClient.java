@@ -8,9 +8,11 @@ import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.Consumer;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.GroupConsumer;
+import io.quorate.client.consumer.Groups;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.admin.BlockingAdmin;
 import io.quorate.client.internal.admin.ClusterAdmin;
+import io.quorate.client.internal.admin.GroupAdmin;
 import io.quorate.client.internal.group.OpenConsumers;
 import io.quorate.client.internal.net.ClientLoop;
 import io.quorate.client.internal.net.Durations;
@@ -54,6 +56,7 @@ public final class QuorateClient implements AutoCloseable {
     private final ClientLoop loop;
     private final Cluster cluster;
     private final Admin admin;
+    private final Groups groups;
     private final AsyncAdmin asyncAdmin;
     private final Set<BatchingProducer> producers = ConcurrentHashMap.newKeySet();
     private final AppendSessions sessions;
@@ -68,6 +71,7 @@ public final class QuorateClient implements AutoCloseable {
         sessions = new AppendSessions(loop);
         asyncAdmin = new ClusterAdmin(cluster);
         admin = new BlockingAdmin(loop, asyncAdmin);
+        groups = new GroupAdmin(cluster);
         readers = new ReaderScope(cluster, new ReadMemory(config.readBufferBytes()), ConcurrentHashMap.newKeySet());
         consumers = new OpenConsumers(readers, admin);
     }
@@ -97,6 +101,12 @@ public final class QuorateClient implements AutoCloseable {
     public AsyncAdmin asyncAdmin() {
         checkOpen();
         return asyncAdmin;
+    }
+
+    /** Lists, describes, resets and deletes consumer groups. */
+    public Groups groups() {
+        checkOpen();
+        return groups;
     }
 
     /**
