@@ -10,6 +10,9 @@ import io.quorate.node.admission.OwnStamps;
 import io.quorate.node.admission.PeerGuard;
 import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.NodeApi;
+import io.quorate.node.coordinator.CoordinatorReplica;
+import io.quorate.node.coordinator.TopicCatalog;
+import io.quorate.node.coordinator.routing.ConsumerGroups;
 import io.quorate.node.disk.DiskSpace;
 import io.quorate.node.disk.DiskWatch;
 import io.quorate.node.events.BothObservers;
@@ -106,6 +109,7 @@ final class AdmittedNode {
     private final LeaderBalancer balancer;
     private final NodeTicks ticks;
     private final Scrubber scrubber;
+    private final ConsumerGroups groups;
     private final RequestRouter router;
 
     private State state = State.ACTIVE;
@@ -203,8 +207,14 @@ final class AdmittedNode {
                 observer,
                 feature -> registry().features().isOn(feature),
                 new ReadTurns(settings.maxTopicBatchBytes()));
-        replicas =
-                new LocalReplicas(context, directories, background, seams.prng().split(), settings.fileRoom());
+        TopicCatalog catalog = new TopicCatalog(this::registry);
+        replicas = new LocalReplicas(
+                context,
+                directories,
+                background,
+                seams.prng().split(),
+                settings.fileRoom(),
+                (name, log, cores) -> new CoordinatorReplica(context, name, log, cores, settings.groups(), catalog));
         follower = new RegistryFollower(
                 settings,
                 this::metadata,
@@ -215,10 +225,13 @@ final class AdmittedNode {
                 contacts,
                 guard,
                 seams.transport()::requireFeatureLevel,
-                earlier);
+                earlier,
+                () -> groups().onRegistryChanged());
         metadata = openRegistry(context, registryLog, known, guard, seams.prng());
 
         all = new AllReplicas(metadata, replicas);
+        groups = new ConsumerGroups(
+                context, settings.clientAddress(), settings.groups(), metadata, replicas, catalog, seams.prng());
         balancer = new LeaderBalancer(self, loop, disk, settings.raft().electionTimeoutTicks(), all::members);
         ticks = new NodeTicks(loop, settings.tickMillis(), time, disk, ticked, balancer, liveness, gossip::tellAll);
         scrubber =
@@ -242,7 +255,8 @@ final class AdmittedNode {
                         guard::absence),
                 recorder,
                 time,
-                new ObservedRequests(loop.clock(), observer));
+                new ObservedRequests(loop.clock(), observer),
+                groups.api());
     }
 
     private MetadataService openRegistry(
@@ -279,6 +293,10 @@ final class AdmittedNode {
         return metadata;
     }
 
+    private ConsumerGroups groups() {
+        return groups;
+    }
+
     MetadataStateMachine registry() {
         return metadata.registry();
     }
@@ -308,7 +326,10 @@ final class AdmittedNode {
         awaitCurrentRegistry();
         journal.started(settings, diskId, metadata.replica(), replicas);
         ticks.start();
-        timers.repeat(Job.HOUSEKEEPING, settings.housekeepingMillis(), all::housekeep);
+        timers.repeat(Job.HOUSEKEEPING, settings.housekeepingMillis(), () -> {
+            all.housekeep();
+            groups.housekeep();
+        });
         timers.repeat(Job.MOVES, MOVES_EVERY_MILLIS, this::advanceMoves);
         timers.schedule(Job.STAMP_RENEWAL, STAMP_MILLIS, this::renewStamp);
         scrubber.start();
@@ -376,6 +397,7 @@ final class AdmittedNode {
         scrubber.stop();
         disk.space().stop();
         router.shutDown();
+        groups.stop();
         loop.run(() -> all.stop(() -> journal.close(onClosed)));
     }
 
@@ -418,6 +440,9 @@ final class AdmittedNode {
 
     /** Passes a message to its replica. Returns false if the message is damaged or has no replica here. */
     boolean deliver(NodeId from, PeerMessage message) {
+        if (message instanceof PeerMessage.Exchange exchange) {
+            return groups.deliver(from, exchange);
+        }
         if (message instanceof PeerMessage.Unreadable unreadable) {
             return all.stepUnreadable(from, unreadable);
         }

@@ -77,8 +77,9 @@ final class ClusterDescription {
                     trouble(node)));
         }
         List<ClusterView.TopicView> topics = new ArrayList<>();
+        List<ClusterView.TopicView> internalTopics = new ArrayList<>();
         for (TopicState topic : metadata.registry().topics().values()) {
-            topics.add(topic(topic));
+            (topic.isInternal() ? internalTopics : topics).add(topic(topic));
         }
         return new ClusterView(
                 settings.clusterId(),
@@ -91,7 +92,8 @@ final class ClusterDescription {
                 scrubber.view(),
                 settings.maxBatchBytes(),
                 metadata.registry().featureLevel(),
-                Optional.of(time.view()));
+                Optional.of(time.view()),
+                internalTopics);
     }
 
     private String peerAddress(NodeId node) {

@@ -32,6 +32,7 @@ final class RegistryFollower implements MetadataService.Listener {
     private final PeerGuard guard;
     private final IntConsumer onFeatureLevel;
     private final EarlierLogs earlier;
+    private final Runnable afterChange;
     private int featureLevel;
     private boolean stopped;
 
@@ -40,6 +41,7 @@ final class RegistryFollower implements MetadataService.Listener {
      * @param guard learns of changes to the registry's nodes before the replicas change
      * @param onFeatureLevel called with the feature level when it changes
      * @param earlier the logs that this node had when it started
+     * @param afterChange runs when the replicas have followed a change
      */
     RegistryFollower(
             NodeSettings settings,
@@ -51,7 +53,8 @@ final class RegistryFollower implements MetadataService.Listener {
             Contacts contacts,
             PeerGuard guard,
             IntConsumer onFeatureLevel,
-            EarlierLogs earlier) {
+            EarlierLogs earlier,
+            Runnable afterChange) {
         this.settings = settings;
         this.metadata = metadata;
         this.replicas = replicas;
@@ -62,6 +65,7 @@ final class RegistryFollower implements MetadataService.Listener {
         this.guard = guard;
         this.onFeatureLevel = onFeatureLevel;
         this.earlier = earlier;
+        this.afterChange = afterChange;
     }
 
     /** From now on, changes of placements are ignored. */
@@ -88,6 +92,7 @@ final class RegistryFollower implements MetadataService.Listener {
                 number++;
             }
         }
+        afterChange.run();
     }
 
     private void noteFeatureLevel() {

@@ -7,6 +7,7 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventPage;
 import io.quorate.node.api.EventQuery;
 import io.quorate.node.api.FoundOffset;
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
@@ -23,6 +24,7 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.events.FlightRecorder;
 import io.quorate.node.group.GroupName;
 import io.quorate.node.group.LeaderLocator;
+import io.quorate.node.hosting.HostedReplica;
 import io.quorate.node.hosting.LocalReplicas;
 import io.quorate.node.metadata.MetadataService;
 import io.quorate.node.metadata.Outcome;
@@ -60,6 +62,7 @@ final class RequestRouter implements NodeApi {
     private final FlightRecorder recorder;
     private final ClusterClock time;
     private final ObservedRequests requests;
+    private final GroupApi consumerGroups;
     private boolean shuttingDown;
 
     RequestRouter(
@@ -71,7 +74,8 @@ final class RequestRouter implements NodeApi {
             ClusterDescription description,
             FlightRecorder recorder,
             ClusterClock time,
-            ObservedRequests requests) {
+            ObservedRequests requests,
+            GroupApi consumerGroups) {
         this.loop = loop;
         this.self = self;
         this.metadata = metadata;
@@ -81,6 +85,7 @@ final class RequestRouter implements NodeApi {
         this.recorder = recorder;
         this.time = time;
         this.requests = requests;
+        this.consumerGroups = consumerGroups;
     }
 
     /** From now on, requests about topics and changes of the cluster are refused. */
@@ -139,7 +144,11 @@ final class RequestRouter implements NodeApi {
 
     @Override
     public void acceptLoss(TopicPartition partition, Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        ask(findReplica(partition), answer, replica -> replica.acceptLoss(gone, lost -> tell(answer, lost)));
+        Result<HostedReplica> found = guarded(() -> findTopic(partition.topic())
+                .flatMap(topic -> metadata.registry().findPartition(partition))
+                .flatMap(state -> localGroup(partition, state))
+                .flatMap(replicas::findHosted));
+        ask(found, answer, hosted -> hosted.replica().acceptLoss(gone, lost -> tell(answer, lost)));
     }
 
     private Result<PartitionReplica> findReplica(TopicPartition partition) {
@@ -147,8 +156,7 @@ final class RequestRouter implements NodeApi {
     }
 
     /** Runs the request if the replica was found, and answers with the refusal otherwise. */
-    private <T> void ask(
-            Result<PartitionReplica> found, Consumer<Result<T>> answer, Consumer<PartitionReplica> request) {
+    private <R, T> void ask(Result<R> found, Consumer<Result<T>> answer, Consumer<R> request) {
         found.ifOkOrElse(
                 replica -> loop.run(() -> request.accept(replica)),
                 refusal -> answer.accept(new Result.Refused<>(refusal)));
@@ -195,7 +203,8 @@ final class RequestRouter implements NodeApi {
     }
 
     private Result<TopicState> findTopic(String topic) {
-        Optional<Refusal> refusal = whyNoLookup(topic);
+        // Operators may look at the internal topic, but not at its log.
+        Optional<Refusal> refusal = topic.equals(GroupApi.TOPIC) ? whyNoRegistry() : whyNoLookup(topic);
         return refusal.isPresent()
                 ? new Result.Refused<>(refusal.get())
                 : metadata.registry().findTopic(topic);
@@ -215,8 +224,22 @@ final class RequestRouter implements NodeApi {
 
     /** Whether the partition may have been created by an entry that this node has not applied yet. */
     private boolean mayBeNew(TopicPartition partition) {
-        return findPartition(partition) instanceof Result.Refused<TopicState.PartitionState> unknown
+        return metadata.registry().findPartition(partition) instanceof Result.Refused<TopicState.PartitionState> unknown
                 && unknown.refusal().reason() != Reason.TOPIC_RECREATED;
+    }
+
+    @Override
+    public void whenCurrent(Runnable then) {
+        if (loop.halted() || shuttingDown || !metadata.knowsLeader()) {
+            then.run();
+        } else {
+            loop.run(() -> metadata.whenCurrentOrLate(() -> tell(Runnable::run, then)));
+        }
+    }
+
+    @Override
+    public Result<GroupApi> groups() {
+        return guarded(() -> new Result.Ok<>(consumerGroups));
     }
 
     @Override
@@ -284,44 +307,29 @@ final class RequestRouter implements NodeApi {
         if (refusal.isPresent()) {
             return new Result.Refused<>(refusal.get());
         }
-        return findPartition(partition)
-                .flatMap(state -> localReplica(partition, state))
+        return metadata.registry()
+                .findPartition(partition)
+                .flatMap(state -> localGroup(partition, state))
+                .flatMap(replicas::find)
                 .flatMap(replica -> replica.answer(request));
     }
 
-    private Result<PartitionReplica> localReplica(TopicPartition partition, TopicState.PartitionState state) {
+    /** Redirects the client if the registry places no replica on this node. */
+    private Result<GroupName> localGroup(TopicPartition partition, TopicState.PartitionState state) {
         GroupName group = new GroupName(state.groupId(), partition.topic(), partition.partition());
         if (state.memberOn(self).isEmpty()) {
             return new Result.Refused<>(locator.elsewhere(group, new Membership(state.target())));
         }
-        return replicas.find(group);
-    }
-
-    /** Looks up the partition in the registry. If the client names a group id, the partition must have that id. */
-    private Result<TopicState.PartitionState> findPartition(TopicPartition asked) {
-        if (!metadata.registry().hasGiven(asked.groupId())) {
-            return new Result.Refused<>(PartitionRefusals.notHeardOfYet(asked));
-        }
-        Optional<TopicState> topic = metadata.registry().topic(asked.topic());
-        if (topic.isEmpty()) {
-            return new Result.Refused<>(PartitionRefusals.unknownTopic(asked.topic()));
-        }
-        Result<TopicState.PartitionState> found = topic.get().findPartition(asked.partition());
-        if (found instanceof Result.Ok<TopicState.PartitionState> state
-                && asked.groupId() != 0
-                && asked.groupId() != state.value().groupId()) {
-            return new Result.Refused<>(
-                    PartitionRefusals.otherGroupId(asked, state.value().groupId()));
-        }
-        return found;
+        return new Result.Ok<>(group);
     }
 
     /** Returns why the topic cannot be looked up in the registry now; empty if it can. */
     private Optional<Refusal> whyNoLookup(String topic) {
         Optional<Refusal> badName = TopicName.check(topic);
-        if (badName.isPresent()) {
-            return badName;
-        }
+        return badName.isPresent() ? badName : whyNoRegistry();
+    }
+
+    private Optional<Refusal> whyNoRegistry() {
         if (shuttingDown) {
             return Optional.of(PartitionRefusals.shuttingDown());
         }

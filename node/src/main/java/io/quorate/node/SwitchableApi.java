@@ -7,6 +7,7 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventPage;
 import io.quorate.node.api.EventQuery;
 import io.quorate.node.api.FoundOffset;
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
@@ -110,6 +111,16 @@ final class SwitchableApi implements NodeApi {
     @Override
     public void whenKnown(TopicPartition partition, Consumer<Optional<Refusal>> then) {
         current.whenKnown(partition, then);
+    }
+
+    @Override
+    public void whenCurrent(Runnable then) {
+        current.whenCurrent(then);
+    }
+
+    @Override
+    public Result<GroupApi> groups() {
+        return current.groups();
     }
 
     @Override

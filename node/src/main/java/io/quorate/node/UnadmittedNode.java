@@ -7,6 +7,7 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventPage;
 import io.quorate.node.api.EventQuery;
 import io.quorate.node.api.FoundOffset;
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
@@ -119,6 +120,11 @@ final class UnadmittedNode implements NodeApi {
 
     @Override
     public Result<ClusterView.TopicView> topic(String topic) {
+        return refused();
+    }
+
+    @Override
+    public Result<GroupApi> groups() {
         return refused();
     }
 

@@ -72,6 +72,11 @@ public final class EventText {
             case EVENT_KIND_CLOCK_AGREES -> "had a clock that agrees with the others again" + why;
             case EVENT_KIND_CLOCKS_LEAPT -> "saw all clocks leap at once" + why;
             case EVENT_KIND_CLOCKS_STEADY -> "trusted the clocks again" + why;
+            case EVENT_KIND_GROUP_MEMBER_JOINED -> "took in a member" + why;
+            case EVENT_KIND_GROUP_MEMBER_LEFT -> "lost a member" + why;
+            case EVENT_KIND_GROUP_RESET -> "reset a group" + why;
+            case EVENT_KIND_GROUP_DELETED -> "deleted a group" + why;
+            case EVENT_KIND_GROUP_EXPIRED -> "let a group expire" + why;
             case EVENT_KIND_EVENTS_DROPPED -> "did not record everything" + why;
             case EVENT_KIND_RAFT, EVENT_KIND_UNSPECIFIED, UNRECOGNIZED -> "reported" + why;
         };

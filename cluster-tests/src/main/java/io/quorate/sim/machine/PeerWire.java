@@ -6,6 +6,7 @@ import io.quorate.internal.v1.GroupMessage;
 import io.quorate.internal.v1.PeerFrame;
 import io.quorate.node.peer.PeerCodec;
 import io.quorate.node.peer.PeerCodec.MalformedMessageException;
+import io.quorate.node.peer.QuestionCodec;
 import io.quorate.node.peer.RepairCodec;
 import io.quorate.node.seam.PeerMessage;
 
@@ -23,6 +24,8 @@ final class PeerWire {
             frame.addMessages(RepairCodec.encode(repair));
         } else if (message instanceof PeerMessage.Standing standing) {
             frame.setStanding(PeerCodec.encode(standing));
+        } else if (message instanceof PeerMessage.Exchange exchange) {
+            frame.addMessages(QuestionCodec.encode(exchange));
         }
         return frame.build().toByteArray();
     }
@@ -38,6 +41,9 @@ final class PeerWire {
                 return PeerCodec.decode(frame.getStanding());
             }
             GroupMessage message = frame.getMessages(0);
+            if (QuestionCodec.isExchange(message)) {
+                return QuestionCodec.decode(message);
+            }
             return RepairCodec.isRepair(message) ? RepairCodec.decode(message) : PeerCodec.decode(message);
         } catch (InvalidProtocolBufferException | MalformedMessageException e) {
             throw new IllegalStateException("a node sent a malformed message: " + e.getMessage(), e);

@@ -63,6 +63,17 @@ public enum EventKind {
     CLOCKS_LEAPT(72),
     /** The clocks have returned after a leap, or the new time is now trusted. */
     CLOCKS_STEADY(73),
+
+    /** A member has joined a consumer group. */
+    GROUP_MEMBER_JOINED(80),
+    /** A member has left a consumer group, or was removed. The detail says why. */
+    GROUP_MEMBER_LEFT(81),
+    /** The offsets of a consumer group were reset. */
+    GROUP_RESET(82),
+    /** A consumer group was deleted on request. */
+    GROUP_DELETED(83),
+    /** A consumer group was deleted, because it was not used for a long time. */
+    GROUP_EXPIRED(84),
     /** So many events happened at once that some were not recorded. */
     EVENTS_DROPPED(60);
 

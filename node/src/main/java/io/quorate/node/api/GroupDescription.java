@@ -22,6 +22,10 @@ public record GroupDescription(
         partitions = List.copyOf(partitions);
     }
 
+    public GroupDescription withPartitions(List<GroupOffsets.Position> others) {
+        return new GroupDescription(summary, members, others, expireTimeMillis, nowMillis, trouble);
+    }
+
     /** @param coordinatorPartition the partition of {@link GroupApi#TOPIC} that stores the group */
     public record Summary(
             String name,

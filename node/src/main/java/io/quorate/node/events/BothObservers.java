@@ -3,6 +3,7 @@ package io.quorate.node.events;
 
 import io.quorate.logstore.Damage;
 import io.quorate.node.api.ClusterView.SpaceLevel;
+import io.quorate.node.api.EventKind;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.group.ReplicaObserver;
@@ -13,6 +14,7 @@ import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
+import java.util.List;
 
 /** Forwards every event to two observers, in order. A test checks that no method is missing. */
 public record BothObservers(ReplicaObserver first, ReplicaObserver second) implements ReplicaObserver {
@@ -134,5 +136,29 @@ public record BothObservers(ReplicaObserver first, ReplicaObserver second) imple
     public void onFailed(long groupId, Throwable cause) {
         first.onFailed(groupId, cause);
         second.onFailed(groupId, cause);
+    }
+
+    @Override
+    public void onGroupEvent(long groupId, EventKind kind, String detail) {
+        first.onGroupEvent(groupId, kind, detail);
+        second.onGroupEvent(groupId, kind, detail);
+    }
+
+    @Override
+    public void onOffsetsCommitted(int offsets) {
+        first.onOffsetsCommitted(offsets);
+        second.onOffsetsCommitted(offsets);
+    }
+
+    @Override
+    public void onRebalanced(int granted) {
+        first.onRebalanced(granted);
+        second.onRebalanced(granted);
+    }
+
+    @Override
+    public void onGroupsMeasured(List<GroupGauge> groups) {
+        first.onGroupsMeasured(groups);
+        second.onGroupsMeasured(groups);
     }
 }

@@ -200,6 +200,11 @@ public final class EventObserver implements ReplicaObserver {
     }
 
     @Override
+    public void onGroupEvent(long groupId, EventKind kind, String detail) {
+        recorder.record(kind, groupId, 0, 0, detail);
+    }
+
+    @Override
     public void onRepaired(long groupId) {
         recorder.record(EventKind.REPLICA_REPAIRED, groupId, 0, 0, "");
     }

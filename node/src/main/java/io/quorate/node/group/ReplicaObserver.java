@@ -3,6 +3,7 @@ package io.quorate.node.group;
 
 import io.quorate.logstore.Damage;
 import io.quorate.node.api.ClusterView.SpaceLevel;
+import io.quorate.node.api.EventKind;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.NodeEvent;
 import io.quorate.node.api.Refusal;
@@ -13,6 +14,8 @@ import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
+import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * Receives the events of a node's replicas, for logs, metrics and the simulator's checkers. Called on the event loop.
@@ -104,4 +107,19 @@ public interface ReplicaObserver {
 
     /** The replica cannot continue, for example because its disk failed or its log cannot be opened. */
     default void onFailed(long groupId, Throwable cause) {}
+
+    /** A coordinator on this node has applied a change of a consumer group that operators may want to know of. */
+    default void onGroupEvent(long groupId, EventKind kind, String detail) {}
+
+    /** A coordinator on this node has acknowledged a commit with this many offsets. */
+    default void onOffsetsCommitted(int offsets) {}
+
+    /** A coordinator on this node has granted or revoked partitions of a consumer group. */
+    default void onRebalanced(int granted) {}
+
+    /** Reports all consumer groups that this node coordinates. Called at intervals. */
+    default void onGroupsMeasured(List<GroupGauge> groups) {}
+
+    /** @param lag the kept records that the consumer group has not committed; empty if unknown */
+    record GroupGauge(String name, int members, OptionalLong lag) {}
 }

@@ -37,6 +37,9 @@ public final class GroupDirectories {
     /** The registry has small segments, because its log is small and every start reads all kept segments. */
     private static final int METADATA_SEGMENT_BYTES = 1 << 20;
 
+    /** A coordinator takes a snapshot for each segment, and a start applies the entries after the last one. */
+    private static final int COORDINATOR_SEGMENT_BYTES = 4 << 20;
+
     private final Disk disk;
     private final DataDirectory dataDirectory;
     private final String clusterId;
@@ -84,6 +87,10 @@ public final class GroupDirectories {
      * @throws StorageException if the disk fails
      */
     public LogStore open(long groupId) {
+        return open(groupId, groupId == GroupName.METADATA.groupId() ? withSegmentsOf(METADATA_SEGMENT_BYTES) : config);
+    }
+
+    private LogStore open(long groupId, LogStoreConfig limits) {
         if (isBeingRemoved(groupId)) {
             remove(groupId);
         }
@@ -92,7 +99,7 @@ public final class GroupDirectories {
                     disk,
                     dataDirectory.groupDirectory(groupId),
                     new StoreIdentity(clusterId, self.value(), groupId),
-                    groupId == GroupName.METADATA.groupId() ? metadataConfig() : config,
+                    limits,
                     background,
                     writeBuffer);
         } catch (LostStateException lost) {
@@ -102,8 +109,8 @@ public final class GroupDirectories {
         }
     }
 
-    private LogStoreConfig metadataConfig() {
-        int segmentBytes = Math.min(config.segmentBytes(), METADATA_SEGMENT_BYTES);
+    private LogStoreConfig withSegmentsOf(int maxBytes) {
+        int segmentBytes = Math.min(config.segmentBytes(), maxBytes);
         return new LogStoreConfig(
                 segmentBytes,
                 Math.min(config.zeroAheadBytes(), segmentBytes / 4),
@@ -117,7 +124,10 @@ public final class GroupDirectories {
      * @throws StorageException also if the log does not continue from the newest good snapshot
      */
     public GroupLog openGroup(long groupId) {
-        LogStore store = open(groupId);
+        return read(open(groupId));
+    }
+
+    private static GroupLog read(LogStore store) {
         try {
             return GroupLog.of(store);
         } catch (StorageException unusable) {
@@ -131,7 +141,8 @@ public final class GroupDirectories {
      *
      * @return empty if the request is outdated: that tenure is over, or a later one has started
      */
-    public Optional<GroupLog> openTenure(long groupId, int tenure) {
+    public Optional<GroupLog> openTenure(GroupName name, int tenure) {
+        long groupId = name.groupId();
         TenureFile.Tenure known = tenures.of(groupId);
         if (known.number() > tenure || known.number() == tenure && known.isOver()) {
             return Optional.empty();
@@ -141,7 +152,8 @@ public final class GroupDirectories {
             remove(groupId);
             tenures.put(groupId, new TenureFile.Tenure(tenure, false));
         }
-        return Optional.of(openGroup(groupId));
+        return Optional.of(
+                read(open(groupId, name.isCoordinator() ? withSegmentsOf(COORDINATOR_SEGMENT_BYTES) : config)));
     }
 
     /**

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.hosting;
 
-import io.quorate.node.partition.PartitionReplica;
-
 /**
  * The states of a replica that the registry wants on this node.
  *
@@ -21,7 +19,7 @@ sealed interface HostingState {
     record Opening() implements HostingState {}
 
     /** The replica runs. It may be quarantined, if its log is damaged. */
-    record Open(PartitionReplica partition) implements HostingState {}
+    record Open(HostedReplica partition) implements HostingState {}
 
     /**
      * The log cannot be opened.

@@ -32,6 +32,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
@@ -77,6 +78,7 @@ public final class LocalReplicas {
     private final GroupDirectories directories;
     private final Executor backgroundExecutor;
     private final Prng prng;
+    private final HostedReplica.Starter coordinators;
     private final SortedMap<Long, ReplicaSlot> slots = new TreeMap<>();
     private final UnclaimedLogs unclaimed;
 
@@ -88,17 +90,18 @@ public final class LocalReplicas {
     private boolean recycling = true;
     private Runnable onStopped = () -> {};
 
-    public LocalReplicas(ReplicaContext context, GroupDirectories directories, Executor backgroundExecutor, Prng prng) {
-        this(context, directories, backgroundExecutor, prng, FileRoom.UNLIMITED);
-    }
-
-    /** @param room how many logs may be open */
+    /**
+     * @param room how many logs may be open
+     * @param coordinators starts the replicas of the internal topic
+     */
     public LocalReplicas(
             ReplicaContext context,
             GroupDirectories directories,
             Executor backgroundExecutor,
             Prng prng,
-            FileRoom room) {
+            FileRoom room,
+            HostedReplica.Starter coordinators) {
+        this.coordinators = coordinators;
         this.maxOpenLogs = room.openLogs();
         this.context = context;
         this.directories = directories;
@@ -159,7 +162,7 @@ public final class LocalReplicas {
             slot.state = new HostingState.Abandoned();
             return;
         }
-        Optional<PartitionReplica> replica = slot.replica();
+        Optional<HostedReplica> replica = slot.replica();
         slot.state = new HostingState.Ending(slot.failure());
         if (replica.isPresent()) {
             close(slot, replica.get(), toReaders);
@@ -182,8 +185,7 @@ public final class LocalReplicas {
         context.loop()
                 .offload(
                         backgroundExecutor,
-                        () -> directories.openTenure(
-                                slot.wanted.name().groupId(), MemberId.tenure(slot.wanted.member())),
+                        () -> directories.openTenure(slot.wanted.name(), MemberId.tenure(slot.wanted.member())),
                         log -> log.ifPresentOrElse(found -> onOpened(slot, found), () -> onOver(slot)),
                         fault -> onUnusable(slot, fault));
     }
@@ -217,7 +219,7 @@ public final class LocalReplicas {
             closeUnused(store, () -> onClosed(slot));
             return;
         }
-        PartitionReplica partition;
+        HostedReplica partition;
         try {
             partition = begin(slot, log);
         } catch (RuntimeException | InvariantViolation refused) {
@@ -235,19 +237,18 @@ public final class LocalReplicas {
     }
 
     /** @throws UnreadableLogException if this release cannot read the log */
-    private PartitionReplica begin(ReplicaSlot slot, GroupLog log) {
-        return new PartitionReplica(
-                context,
-                slot.wanted.name(),
-                log,
-                recovered -> new RaftCore(
-                        context.raft(),
-                        slot.wanted.member(),
-                        recovered.membershipHistory(slot.wanted.founders()),
-                        recovered.store().recovered(),
-                        prng.split()),
-                slot.wanted.maxBatchBytes(),
-                slot.wanted.retention());
+    private HostedReplica begin(ReplicaSlot slot, GroupLog log) {
+        Function<GroupLog, RaftCore> cores = recovered -> new RaftCore(
+                context.raft(),
+                slot.wanted.member(),
+                recovered.membershipHistory(slot.wanted.founders()),
+                recovered.store().recovered(),
+                prng.split());
+        GroupName name = slot.wanted.name();
+        return name.isCoordinator()
+                ? coordinators.start(name, log, cores)
+                : new HostedPartition(new PartitionReplica(
+                        context, name, log, cores, slot.wanted.maxBatchBytes(), slot.wanted.retention()));
     }
 
     /** Closes a log for which no replica was started. */
@@ -319,7 +320,7 @@ public final class LocalReplicas {
         }
     }
 
-    private void close(ReplicaSlot slot, PartitionReplica replica, Refusal toReaders) {
+    private void close(ReplicaSlot slot, HostedReplica replica, Refusal toReaders) {
         openingOrClosing++;
         replica.stop(toReaders, () -> onClosed(slot));
     }
@@ -437,7 +438,7 @@ public final class LocalReplicas {
     public void driveMembers(SettledListener settled) {
         for (ReplicaSlot slot : slots.values()) {
             Optional<Replica> leading =
-                    slot.replica().map(PartitionReplica::replica).filter(Replica::isReadyLeader);
+                    slot.replica().map(HostedReplica::replica).filter(Replica::isReadyLeader);
             if (leading.isEmpty() || slot.wanted.placement() == 0) {
                 continue;
             }
@@ -486,7 +487,7 @@ public final class LocalReplicas {
     /** Call at intervals. Saves waiting snapshots, applies retention, and retries logs that could not be opened. */
     public void housekeep() {
         for (ReplicaSlot slot : slots.values()) {
-            slot.replica().ifPresent(PartitionReplica::housekeep);
+            slot.replica().ifPresent(HostedReplica::housekeep);
             if (slot.state instanceof HostingState.Unusable unusable && unusable.isRetried() && !stopped) {
                 open(slot);
             }
@@ -495,15 +496,18 @@ public final class LocalReplicas {
 
     public void disconnected(NodeId peer) {
         for (ReplicaSlot slot : slots.values()) {
-            slot.replica().ifPresent(replica -> replica.disconnected(peer));
+            slot.replica().ifPresent(hosted -> hosted.replica().disconnected(peer));
         }
     }
 
     /** The replica of a partition; empty unless it is open. */
     public Optional<Replica> replica(long groupId) {
-        return Optional.ofNullable(slots.get(groupId))
-                .flatMap(ReplicaSlot::replica)
-                .map(PartitionReplica::replica);
+        return hosted(groupId).map(HostedReplica::replica);
+    }
+
+    /** Empty unless the replica is open. */
+    public Optional<HostedReplica> hosted(long groupId) {
+        return Optional.ofNullable(slots.get(groupId)).flatMap(ReplicaSlot::replica);
     }
 
     /** Delivers a repair message. Returns false if the replica is not open. */
@@ -522,8 +526,13 @@ public final class LocalReplicas {
                 && open.partition().step(MemberId.of(from, message.fromStay()), message.message());
     }
 
-    /** Finds a replica that the registry places on this node. Refuses with the reason if it is not open. */
+    /** Like {@link #findHosted}, for a partition with records. */
     public Result<PartitionReplica> find(GroupName name) {
+        return findHosted(name).map(hosted -> ((HostedPartition) hosted).partition());
+    }
+
+    /** Finds a replica that the registry places on this node. Refuses with the reason if it is not open. */
+    public Result<HostedReplica> findHosted(GroupName name) {
         if (stopped) {
             return new Result.Refused<>(PartitionRefusals.shuttingDown());
         }
@@ -540,7 +549,7 @@ public final class LocalReplicas {
     public void forEachRunning(Consumer<Replica> action) {
         for (ReplicaSlot slot : slots.values()) {
             slot.replica()
-                    .map(PartitionReplica::replica)
+                    .map(HostedReplica::replica)
                     .filter(Replica::isRunning)
                     .ifPresent(action);
         }

@@ -5,7 +5,6 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.group.GroupName;
 import io.quorate.node.group.MemberId;
 import io.quorate.node.hosting.LocalReplicas.Wanted;
-import io.quorate.node.partition.PartitionReplica;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +30,7 @@ final class ReplicaSlot {
     }
 
     /** Empty unless the log is open. */
-    Optional<PartitionReplica> replica() {
+    Optional<HostedReplica> replica() {
         return state instanceof HostingState.Open open ? Optional.of(open.partition()) : Optional.empty();
     }
 

@@ -11,6 +11,8 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Plans moves of replicas. It works on a copy of the placements and applies each planned move to that copy. The same
@@ -81,6 +83,17 @@ final class Balance {
                                 .thenComparing(preferredLeaders::get)
                                 .thenComparing(node -> node)))
                 .map(node -> make(partition.groupId(), replaced(now, gone, node)));
+    }
+
+    /** Plans another number of replicas, and keeps the present ones if it can. Empty if too few nodes are up. */
+    Optional<Move> resize(PartitionState partition, int copies, Predicate<NodeId> isUp) {
+        Stream<NodeId> kept = partition.replicas().stream().filter(replicas::containsKey);
+        List<NodeId> nodes = Stream.concat(kept, byCount(replicas, false).stream())
+                .distinct()
+                .filter(isUp)
+                .limit(Math.max(1, copies))
+                .toList();
+        return nodes.size() == copies ? Optional.of(make(partition.groupId(), nodes)) : Optional.empty();
     }
 
     private static List<NodeId> replaced(List<NodeId> nodes, NodeId gone, NodeId by) {

@@ -7,6 +7,7 @@ import io.quorate.node.seam.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
@@ -22,6 +23,9 @@ final class CatchUp {
 
     /** The timeout of a question. A request may wait for two of them, and clients wait for one second. */
     static final long TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
+
+    /** How long a listing waits. Operators need it most when the metadata leader does not answer. */
+    private static final long BRIEF_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** One question, and the requests that wait for its answer. */
     private final class Question implements ReadBarrier.Reader {
@@ -64,6 +68,21 @@ final class CatchUp {
         if (!busy) {
             askNext();
         }
+    }
+
+    /** Runs {@code then} once: when the registry is current, or after {@link #BRIEF_NANOS}. */
+    void awaitBriefly(Runnable then) {
+        AtomicBoolean done = new AtomicBoolean();
+        Runnable once = () -> {
+            if (!done.getAndSet(true)) {
+                then.run();
+            }
+        };
+        EventLoop.Timer late = loop.schedule(BRIEF_NANOS, once);
+        await(current -> {
+            late.cancel();
+            once.run();
+        });
     }
 
     private void askNext() {

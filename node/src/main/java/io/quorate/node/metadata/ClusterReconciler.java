@@ -2,6 +2,7 @@
 package io.quorate.node.metadata;
 
 import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.group.MemberId;
@@ -87,6 +88,7 @@ final class ClusterReconciler {
         register();
         admitAddedNodes();
         settle();
+        registry.topic(GroupApi.TOPIC).ifPresent(this::resize);
         drain();
         rebalance();
         changeMembers();
@@ -215,6 +217,16 @@ final class ClusterReconciler {
         TreeSet<Long> groups = new TreeSet<>();
         registry.allPartitions().forEach(partition -> groups.add(partition.groupId()));
         settled.keySet().retainAll(groups);
+    }
+
+    /** Gives the internal topic the replication that a new topic would get, after the cluster has grown or shrunk. */
+    private void resize(TopicState topic) {
+        int copies = MetadataLimits.defaultReplicationFactor(holders().size());
+        for (PartitionState partition : topic.partitions()) {
+            if (partition.replicas().size() != copies && (!partition.isSettled() || freeMoves() > 0)) {
+                balance().resize(partition, copies, peers::takesPart).ifPresent(this::begin);
+            }
+        }
     }
 
     private void drain() {
@@ -407,6 +419,7 @@ final class ClusterReconciler {
             return;
         }
         Optional<TopicState> tooWide = registry.topics().values().stream()
+                .filter(topic -> !topic.isInternal())
                 .filter(topic -> topic.replicationFactor() > rest.size()
                         && topic.partitions().stream()
                                 .anyMatch(partition -> partition.replicas().contains(node.get())))

@@ -11,4 +11,10 @@ public final class MetadataLimits {
     public static final int DEFAULT_REPLICATION_FACTOR = 3;
 
     private MetadataLimits() {}
+
+    /** Returns the largest odd number that exceeds neither the default nor the number of nodes. */
+    static int defaultReplicationFactor(int nodes) {
+        int most = Math.min(DEFAULT_REPLICATION_FACTOR, nodes);
+        return most % 2 == 1 ? most : most - 1;
+    }
 }

@@ -3,6 +3,7 @@ package io.quorate.node.metadata;
 
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -189,11 +190,23 @@ public final class MetadataService implements ReplicaListener {
     /** Creates a topic. A value of 0 selects the default. */
     public void createTopic(
             String topic, int partitions, int replicationFactor, TopicSettings settings, Consumer<Outcome> answer) {
+        TopicName.check(topic)
+                .ifPresentOrElse(
+                        invalid -> answer.accept(new Outcome.Refused(invalid)),
+                        () -> create(topic, partitions, replicationFactor, settings, answer));
+    }
+
+    /** Creates the internal topic of the consumer groups. Only if that feature is on. */
+    public void createGroupsTopic(int partitions, Consumer<Outcome> answer) {
+        create(GroupApi.TOPIC, partitions, 0, TopicSettings.DEFAULT, answer);
+    }
+
+    private void create(
+            String topic, int partitions, int replicationFactor, TopicSettings settings, Consumer<Outcome> answer) {
         int nodes = reconciler.holders().size();
-        int copies = replicationFactor != 0 ? replicationFactor : defaultReplicationFactor(nodes);
+        int copies = replicationFactor != 0 ? replicationFactor : MetadataLimits.defaultReplicationFactor(nodes);
         int count = partitions != 0 ? partitions : 1;
-        Optional<Refusal> refusal = TopicName.check(topic)
-                .or(() -> checkReplicationFactor(copies))
+        Optional<Refusal> refusal = checkReplicationFactor(copies)
                 .or(() -> checkMaxBatchBytes(settings.maxBatchBytes()))
                 .or(() -> checkAtLeastOne(count))
                 .or(this::whyNotLeading)
@@ -296,6 +309,11 @@ public final class MetadataService implements ReplicaListener {
      */
     public void whenCurrent(Consumer<Boolean> then) {
         catchUp.await(then);
+    }
+
+    /** Like {@link #whenCurrent}, for an answer that is better a little old than late. */
+    public void whenCurrentOrLate(Runnable then) {
+        catchUp.awaitBriefly(then);
     }
 
     /** Runs the {@link ClusterReconciler} if this node leads the metadata group. */
@@ -405,12 +423,6 @@ public final class MetadataService implements ReplicaListener {
                     .retryAfter(5);
         }
         return locator.elsewhere(GroupName.METADATA, replica.core().membership());
-    }
-
-    /** Returns the largest odd number that exceeds neither the default nor the number of nodes. */
-    private static int defaultReplicationFactor(int nodes) {
-        int most = Math.min(MetadataLimits.DEFAULT_REPLICATION_FACTOR, nodes);
-        return most % 2 == 1 ? most : most - 1;
     }
 
     private static Optional<Refusal> checkReplicationFactor(int replicationFactor) {

@@ -79,6 +79,25 @@ public final class MetadataStateMachine implements StateMachine {
         return topic == null ? new Result.Refused<>(PartitionRefusals.unknownTopic(name)) : new Result.Ok<>(topic);
     }
 
+    /** Looks up the partition. If the client names a group id, the partition must have that id. */
+    public Result<TopicState.PartitionState> findPartition(TopicPartition asked) {
+        if (!hasGiven(asked.groupId())) {
+            return new Result.Refused<>(PartitionRefusals.notHeardOfYet(asked));
+        }
+        Optional<TopicState> topic = topic(asked.topic());
+        if (topic.isEmpty()) {
+            return new Result.Refused<>(PartitionRefusals.unknownTopic(asked.topic()));
+        }
+        Result<TopicState.PartitionState> found = topic.get().findPartition(asked.partition());
+        if (found instanceof Result.Ok<TopicState.PartitionState> state
+                && asked.groupId() != 0
+                && asked.groupId() != state.value().groupId()) {
+            return new Result.Refused<>(
+                    PartitionRefusals.otherGroupId(asked, state.value().groupId()));
+        }
+        return found;
+    }
+
     /** Returns the partitions of all topics. */
     public List<TopicState.PartitionState> allPartitions() {
         List<TopicState.PartitionState> all = new ArrayList<>(partitions);
@@ -122,6 +141,12 @@ public final class MetadataStateMachine implements StateMachine {
     /** Whether an applied entry has assigned this group id. The partition may have been deleted since. */
     public boolean hasGiven(long groupId) {
         return groupId < nextGroupId;
+    }
+
+    /** Counts the creations and deletions of partitions. */
+    public long partitionChanges() {
+        long created = nextGroupId - 1;
+        return created + (created - partitions);
     }
 
     /** Returns the number of partitions of all topics together. */
@@ -252,7 +277,12 @@ public final class MetadataStateMachine implements StateMachine {
                     Reason.CHANGE_REFUSED,
                     "the partition was moved " + MemberId.MAX_TENURE + " times, which is the limit"));
         }
-        return put(topic.with(name.get().partition(), partition.moveTo(move.nodes())));
+        TopicState moved = topic.with(name.get().partition(), partition.moveTo(move.nodes()));
+        // The replication of the internal topic follows the size of the cluster.
+        return put(
+                topic.isInternal()
+                        ? new TopicState(topic.name(), move.nodes().size(), topic.settings(), moved.partitions())
+                        : moved);
     }
 
     private Outcome settle(Change.SettlePartition settle) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.metadata;
 
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import java.util.Locale;
@@ -17,18 +18,41 @@ public final class TopicName {
 
     /** Returns a refusal if the name is invalid. */
     public static Optional<Refusal> check(String name) {
-        if (name.isEmpty()) {
-            return Optional.of(refusal("is empty"));
+        if (name.equals(GroupApi.TOPIC)) {
+            return Optional.of(Refusal.of(
+                            Reason.INVALID_ARGUMENT,
+                            "topic \"" + name + "\" is internal: it stores the consumer groups; use 'quorate group'")
+                    .with("field", "topic"));
         }
-        if (name.length() > MAX_LENGTH) {
-            return Optional.of(refusal(quoted(name) + " has " + name.length() + " characters"));
+        return checkLike("topic", "topic name", MAX_LENGTH, name);
+    }
+
+    /**
+     * Checks another kind of name by the rules for topics.
+     *
+     * @param subject the kind of name, for the message
+     */
+    public static Optional<Refusal> checkLike(String field, String subject, int maxLength, String name) {
+        return flawOf(name, maxLength).map(flaw -> Refusal.of(
+                        Reason.INVALID_ARGUMENT,
+                        subject + " " + flaw + "; a name is 1 to " + maxLength
+                                + " characters of [A-Za-z0-9._-], neither \".\" nor \"..\"")
+                .with("field", field));
+    }
+
+    private static Optional<String> flawOf(String name, int maxLength) {
+        if (name.isEmpty()) {
+            return Optional.of("is empty");
+        }
+        if (name.length() > maxLength) {
+            return Optional.of(quoted(name) + " has " + name.length() + " characters");
         }
         if (name.equals(".") || name.equals("..")) {
-            return Optional.of(refusal(quoted(name) + " is reserved"));
+            return Optional.of(quoted(name) + " is reserved");
         }
         for (int at = 0; at < name.length(); at++) {
             if (!isAllowed(name.charAt(at))) {
-                return Optional.of(refusal(quoted(name) + " has " + described(name.charAt(at)) + " at position " + at));
+                return Optional.of(quoted(name) + " has " + described(name.charAt(at)) + " at position " + at);
             }
         }
         return Optional.empty();
@@ -36,14 +60,6 @@ public final class TopicName {
 
     private static boolean isAllowed(char c) {
         return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '.' || c == '_' || c == '-';
-    }
-
-    private static Refusal refusal(String what) {
-        return Refusal.of(
-                        Reason.INVALID_ARGUMENT,
-                        "topic name " + what + "; a name is 1 to " + MAX_LENGTH
-                                + " characters of [A-Za-z0-9._-], neither \".\" nor \"..\"")
-                .with("field", "topic");
     }
 
     /** Replaces unprintable characters, because the result appears on terminals and in logs. */

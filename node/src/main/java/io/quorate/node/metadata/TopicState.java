@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.metadata;
 
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
@@ -123,6 +124,11 @@ public record TopicState(String name, int replicationFactor, TopicSettings setti
 
     public TopicState {
         partitions = List.copyOf(partitions);
+    }
+
+    /** Whether the cluster keeps this topic for itself. */
+    public boolean isInternal() {
+        return name.equals(GroupApi.TOPIC);
     }
 
     /** Returns the partition with this number, or refuses with UNKNOWN_PARTITION. */

@@ -68,6 +68,11 @@ public final class NodeMetrics implements ReplicaObserver {
     private final Counter repairedReplicas;
     private final Counter scrubbedBytes;
     private final Counter scrubPasses;
+    private final Counter commits;
+    private final Counter committedOffsets;
+    private final Counter rebalances;
+    private final Counter grantedPartitions;
+    private volatile List<GroupGauge> consumerGroups = List.of();
 
     /** @param version the server's version, for the label of {@code quorate_node_info} */
     public NodeMetrics(String version) {
@@ -136,6 +141,13 @@ public final class NodeMetrics implements ReplicaObserver {
                 counter("quorate_scrubbed_bytes_total", "Stored bytes that were read again to look for damage.");
         scrubPasses = counter("quorate_scrub_passes_total", "Times that all logs of this node were read again.");
         failedReplicas = counter("quorate_replica_failures_total", "Replicas that have failed because of disk faults.");
+        commits = counter("quorate_group_commits_total", "Commits of consumer groups that this node has acknowledged.");
+        committedOffsets = counter("quorate_group_committed_offsets_total", "Offsets in those commits.");
+        rebalances = counter(
+                "quorate_group_rebalances_total",
+                "Times that this node granted or revoked partitions of a consumer group.");
+        grantedPartitions = counter(
+                "quorate_group_granted_partitions_total", "Partitions that got a new owner in those rebalances.");
     }
 
     private Counter counter(String name, String help) {
@@ -171,6 +183,7 @@ public final class NodeMetrics implements ReplicaObserver {
         List<MetricSnapshot> all = new ArrayList<>();
         registry.scrape().forEach(all::add);
         all.addAll(gauges.of(view));
+        all.addAll(GroupMetrics.of(consumerGroups));
         return new MetricSnapshots(all);
     }
 
@@ -266,5 +279,22 @@ public final class NodeMetrics implements ReplicaObserver {
     @Override
     public void onFailed(long groupId, Throwable cause) {
         failedReplicas.inc();
+    }
+
+    @Override
+    public void onOffsetsCommitted(int offsets) {
+        commits.inc();
+        committedOffsets.inc(offsets);
+    }
+
+    @Override
+    public void onRebalanced(int granted) {
+        rebalances.inc();
+        grantedPartitions.inc(granted);
+    }
+
+    @Override
+    public void onGroupsMeasured(List<GroupGauge> groups) {
+        consumerGroups = List.copyOf(groups);
     }
 }

@@ -11,6 +11,7 @@ import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.NodeView;
 import io.quorate.node.api.ClusterView.ReplicaRole;
 import io.quorate.node.api.ClusterView.SpaceLevel;
+import io.quorate.node.api.GroupApi;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -118,7 +119,7 @@ final class ViewMetrics {
                 .limit(MAX_TOPICS)
                 .toList();
         for (GroupView group : view.localGroups()) {
-            if (group.role() == ReplicaRole.LEADER) {
+            if (group.role() == ReplicaRole.LEADER && !group.topic().equals(GroupApi.TOPIC)) {
                 String topic = named.contains(group.topic()) ? group.topic() : OTHER_TOPICS;
                 led.merge(Labels.of("topic", topic), 1.0, Double::sum);
                 next.merge(Labels.of("topic", topic), (double) group.highWatermark(), Double::sum);
@@ -168,7 +169,7 @@ final class ViewMetrics {
         return Labels.of("role", role.name().toLowerCase(Locale.ROOT));
     }
 
-    private static GaugeSnapshot gauge(String name, String help, Map<Labels, Double> values) {
+    static GaugeSnapshot gauge(String name, String help, Map<Labels, Double> values) {
         GaugeSnapshot.Builder gauge = GaugeSnapshot.builder().name(name).help(help);
         values.forEach((labels, value) -> gauge.dataPoint(
                 GaugeDataPointSnapshot.builder().labels(labels).value(value).build()));

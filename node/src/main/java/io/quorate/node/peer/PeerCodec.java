@@ -175,6 +175,7 @@ public final class PeerCodec {
                             DIGEST_REPLY,
                             DIGEST_VERDICT ->
                         throw new MalformedMessageException("a repair message is not a Raft message");
+                    case QUESTION -> throw new MalformedMessageException("a question is not a Raft message");
                     case MESSAGE_NOT_SET ->
                         throw new MalformedMessageException("a message of a kind that this version does not know");
                 };

@@ -60,6 +60,7 @@ final class PeerLink {
     private List<PeerMessage.ForGroup> queuedControl = new ArrayList<>();
     private List<PeerMessage.ForGroup> queuedAppends = new ArrayList<>();
     private List<PeerMessage.Repair> queuedRepairControl = new ArrayList<>();
+    private List<PeerMessage.Exchange> queuedExchanges = new ArrayList<>();
     private List<PeerMessage.Repair> queuedRepairBulk = new ArrayList<>();
     private PeerMessage.@Nullable Status queuedStatus;
     private PeerMessage.@Nullable Standing queuedStanding;
@@ -271,6 +272,8 @@ final class PeerLink {
             (RepairCodec.isBulk(repair) ? queuedRepairBulk : queuedRepairControl).add(repair);
         } else if (message instanceof PeerMessage.Standing standing) {
             queuedStanding = standing;
+        } else if (message instanceof PeerMessage.Exchange exchange) {
+            queuedExchanges.add(exchange);
         } else {
             PeerMessage.ForGroup forGroup = (PeerMessage.ForGroup) message;
             (forGroup.message() instanceof AppendRequest ? queuedAppends : queuedControl).add(forGroup);
@@ -302,7 +305,7 @@ final class PeerLink {
             queuedStanding = null;
             queuedControl = new ArrayList<>();
         }
-        if (!queuedAppends.isEmpty() || !queuedRepairBulk.isEmpty()) {
+        if (!queuedAppends.isEmpty() || !queuedRepairBulk.isEmpty() || !queuedExchanges.isEmpty()) {
             FrameWriter writer = new FrameWriter(replicate);
             for (PeerMessage.ForGroup message : queuedAppends) {
                 writer.addAppend(message, (AppendRequest) message.message());
@@ -310,7 +313,13 @@ final class PeerLink {
             for (PeerMessage.Repair message : queuedRepairBulk) {
                 writer.add(RepairCodec.encode(message), RepairCodec.sizeBytes(message));
             }
+            for (PeerMessage.Exchange message : queuedExchanges) {
+                writer.add(
+                        QuestionCodec.encode(message),
+                        MESSAGE_OVERHEAD_BYTES + message.body().size());
+            }
             writer.send();
+            queuedExchanges = new ArrayList<>();
             queuedAppends = new ArrayList<>();
             queuedRepairBulk = new ArrayList<>();
         }

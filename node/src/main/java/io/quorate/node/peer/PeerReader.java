@@ -53,6 +53,9 @@ final class PeerReader {
             skipUnknown(from, message);
             return Optional.empty();
         }
+        if (QuestionCodec.isExchange(message)) {
+            return Optional.of(QuestionCodec.decode(message));
+        }
         try {
             return Optional.of(RepairCodec.isRepair(message) ? RepairCodec.decode(message) : PeerCodec.decode(message));
         } catch (UnknownEntryException entry) {

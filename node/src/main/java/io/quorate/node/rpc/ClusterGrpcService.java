@@ -31,7 +31,13 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
 
     @Override
     public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> client) {
-        Answers.send(client, ViewCodec.toProto(api.get().view(), version));
+        NodeApi node = api.get();
+        Runnable answer = () -> Answers.send(client, ViewCodec.toProto(node.view(), version));
+        if (request.getLocal()) {
+            answer.run();
+        } else {
+            node.whenCurrent(answer);
+        }
     }
 
     @Override

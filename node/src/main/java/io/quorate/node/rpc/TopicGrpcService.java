@@ -66,9 +66,12 @@ public final class TopicGrpcService implements BindableService {
 
         @Override
         public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> client) {
-            ListTopicsResponse.Builder response = ListTopicsResponse.newBuilder();
-            api.get().view().topics().forEach(topic -> response.addTopics(ViewCodec.toProto(topic)));
-            Answers.send(client, response.build());
+            NodeApi node = api.get();
+            node.whenCurrent(() -> {
+                ListTopicsResponse.Builder response = ListTopicsResponse.newBuilder();
+                node.view().topics().forEach(topic -> response.addTopics(ViewCodec.toProto(topic)));
+                Answers.send(client, response.build());
+            });
         }
 
         @Override

@@ -246,6 +246,18 @@ public sealed interface PeerMessage {
      */
     record Unreadable(long groupId, int toStay, String what) implements PeerMessage {}
 
+    /** A question to another node, or its answer. The transport does not look into the body. */
+    sealed interface Exchange extends PeerMessage {
+        /** Chosen by the node that asks, and repeated in the answer. */
+        long id();
+
+        Payload body();
+    }
+
+    record Question(long id, Payload body) implements Exchange {}
+
+    record Answer(long id, Payload body) implements Exchange {}
+
     /** A message between two replicas of a group that compare or repair their logs. */
     sealed interface Repair extends PeerMessage {
         long groupId();

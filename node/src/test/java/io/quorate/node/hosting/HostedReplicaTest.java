@@ -70,7 +70,9 @@ class HostedReplicaTest {
             ReplicaObserver.NONE);
 
     private final LocalReplicas replicas =
-            new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1), ONE_LOG);
+            new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1), ONE_LOG, (name, log, cores) -> {
+                throw new AssertionError("no coordinator is wanted");
+            });
 
     private void settle() {
         loop.runAll();

@@ -11,6 +11,7 @@ import io.quorate.node.group.MemberId;
 import io.quorate.node.group.ReplicaObserver;
 import io.quorate.node.partition.Retention;
 import io.quorate.node.replica.ReplicaContext;
+import io.quorate.node.seam.FileRoom;
 import io.quorate.node.testing.QueuedLoop;
 import io.quorate.raft.Membership;
 import io.quorate.raft.Prng;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 @DisplayName("A log of a later tenure than the registry knows")
 class LocalReplicasTest {
     private static final long GROUP = 7;
+    private static final GroupName NAME = new GroupName(GROUP, "orders", 0);
     private static final int LATER = 5;
     private static final NodeId SELF = new NodeId(1);
 
@@ -57,10 +59,13 @@ class LocalReplicasTest {
             null,
             ReplicaObserver.NONE);
 
-    private final LocalReplicas replicas = new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1));
+    private final LocalReplicas replicas = new LocalReplicas(
+            context, directories, backgroundTasks::add, new Prng(1), FileRoom.UNLIMITED, (name, log, cores) -> {
+                throw new AssertionError("no coordinator is wanted");
+            });
 
     LocalReplicasTest() {
-        directories.openTenure(GROUP, LATER).orElseThrow().store().close();
+        directories.openTenure(NAME, LATER).orElseThrow().store().close();
         replicas.removeLeftovers(groups -> List.of(), groupId -> OptionalInt.empty());
         settle();
         assertEquals(List.of(GROUP), directories.groups());

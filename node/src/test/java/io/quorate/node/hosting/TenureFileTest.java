@@ -11,6 +11,7 @@ import io.quorate.logstore.LogStoreConfig;
 import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.group.GroupLog;
+import io.quorate.node.group.GroupName;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.HardState;
@@ -30,6 +31,7 @@ class TenureFileTest {
     private static final Path ROOT = Path.of("/data");
     private static final LogStoreConfig SMALL_SEGMENTS = new LogStoreConfig(4096, 0, 256);
     private static final long GROUP = 7;
+    private static final GroupName NAME = new GroupName(GROUP, "orders", 0);
 
     /** More than the number of disk operations that end a tenure. */
     private static final int OPERATIONS = 30;
@@ -46,8 +48,7 @@ class TenureFileTest {
 
     /** Starts the tenure, and stores a vote and an entry. */
     private static void vote(GroupDirectories directories, int tenure) {
-        try (LogStore store =
-                directories.openTenure(GROUP, tenure).orElseThrow().store()) {
+        try (LogStore store = directories.openTenure(NAME, tenure).orElseThrow().store()) {
             store.putHardState(new HardState(3, Optional.of(new NodeId(1))));
             store.append(
                     List.of(new LogEntry(new EntryId(1, 1), EntryType.COMMAND, 0, 0, 0, Payload.wrap(new byte[500]))));
@@ -63,7 +64,7 @@ class TenureFileTest {
 
         directories(disk.reopen()).endTenure(GROUP, 0);
 
-        assertTrue(directories(disk.reopen()).openTenure(GROUP, 0).isEmpty());
+        assertTrue(directories(disk.reopen()).openTenure(NAME, 0).isEmpty());
     }
 
     @Test
@@ -73,14 +74,14 @@ class TenureFileTest {
         vote(directories(disk), 0);
         GroupDirectories directories = directories(disk.reopen());
 
-        try (LogStore second = directories.openTenure(GROUP, 4).orElseThrow().store()) {
+        try (LogStore second = directories.openTenure(NAME, 4).orElseThrow().store()) {
             assertEquals(HardState.INITIAL, second.recovered().hardState());
         }
         vote(directories, 4);
         directories.endTenure(GROUP, 0);
 
-        assertTrue(directories.openTenure(GROUP, 0).isEmpty());
-        try (LogStore second = directories.openTenure(GROUP, 4).orElseThrow().store()) {
+        assertTrue(directories.openTenure(NAME, 0).isEmpty());
+        try (LogStore second = directories.openTenure(NAME, 4).orElseThrow().store()) {
             assertEquals(3, second.recovered().hardState().term());
         }
     }
@@ -129,7 +130,7 @@ class TenureFileTest {
             used.crash();
         }
 
-        Optional<GroupLog> found = directories(used.reopen()).openTenure(GROUP, 0);
+        Optional<GroupLog> found = directories(used.reopen()).openTenure(NAME, 0);
 
         found.ifPresent(log -> {
             assertEquals(3, log.store().recovered().hardState().term(), "a vote is forgotten");
@@ -155,7 +156,7 @@ class TenureFileTest {
             used.crash();
         }
         GroupDirectories restarted = directories(used.reopen());
-        restarted.openTenure(GROUP, 0).ifPresent(log -> log.store().close());
+        restarted.openTenure(NAME, 0).ifPresent(log -> log.store().close());
 
         assertTrue(restarted.endTenure(GROUP, 0));
 

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.metrics;
+
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.quorate.node.group.ReplicaObserver.GroupGauge;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Computes the gauges of the consumer groups that a node coordinates. */
+final class GroupMetrics {
+    /** This many groups, the first by name, get their own label. The others share one. */
+    static final int MAX_GROUPS = 500;
+
+    private GroupMetrics() {}
+
+    static List<MetricSnapshot> of(List<GroupGauge> groups) {
+        Map<Labels, Double> members = new TreeMap<>();
+        Map<Labels, Double> lag = new TreeMap<>();
+        Labels others = Labels.of("group", ViewMetrics.OTHER_TOPICS);
+        members.put(others, 0.0);
+        lag.put(others, 0.0);
+        for (GroupGauge group :
+                groups.stream().sorted(Comparator.comparing(GroupGauge::name)).toList()) {
+            Labels labels = members.size() <= MAX_GROUPS ? Labels.of("group", group.name()) : others;
+            members.merge(labels, (double) group.members(), Double::sum);
+            group.lag().ifPresent(records -> lag.merge(labels, (double) records, Double::sum));
+        }
+        return List.of(
+                ViewMetrics.gauge(
+                        "quorate_groups", "Consumer groups that this node coordinates.", Map.of(Labels.EMPTY, (double)
+                                groups.size())),
+                ViewMetrics.gauge(
+                        "quorate_group_members", "Members of a consumer group that this node coordinates.", members),
+                ViewMetrics.gauge(
+                        "quorate_group_lag_records",
+                        "Kept records that a consumer group has not committed; absent while a partition has no leader.",
+                        lag));
+    }
+}
