@@ -20,13 +20,16 @@ public final class GrpcServers {
      * Room in a message beyond the largest batch. It also lets a slightly oversized batch reach the node, which refuses
      * it with a clear reason.
      */
-    static final int MESSAGE_MARGIN_BYTES = 1 << 20;
+    public static final int MESSAGE_MARGIN_BYTES = 1 << 20;
+
+    /** Limit of open streams of appends and reads on a node. Further ones are refused as OVERLOADED. */
+    public static final int MAX_OPEN_STREAMS = 4096;
 
     /**
      * Calls above this limit wait silently in the client, so it is higher than the node's own limit of streams. A
      * client with too many streams then gets a refusal that names the limit, and its unary calls still pass.
      */
-    static final int MAX_CALLS_PER_CONNECTION = 2 * LogGrpcService.MAX_OPEN_STREAMS;
+    static final int MAX_CALLS_PER_CONNECTION = 2 * MAX_OPEN_STREAMS;
 
     private static final int MAX_PEER_CALLS_PER_CONNECTION = 16;
 

@@ -2,8 +2,8 @@
 /**
  * How do clients reach a node over gRPC?
  *
- * <p>Read {@link io.quorate.node.rpc.LogGrpcService} first, then its two kinds of streams, {@code AppendSessionCall}
- * and {@code ReadCall}. {@link io.quorate.node.rpc.CallGate} guards the calls, and
+ * <p>Read {@link io.quorate.node.rpc.TopicGrpcService} first, as the simplest service; appends and reads are in the
+ * package {@code log}. {@link io.quorate.node.rpc.CallGate} admits the calls, and
  * {@link io.quorate.node.rpc.ErrorMapping} turns refusals into statuses. {@link io.quorate.node.rpc.GrpcServers} and
  * {@link io.quorate.node.rpc.UnreadBudget} limit the memory that clients can take.
  */

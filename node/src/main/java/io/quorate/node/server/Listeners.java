@@ -12,7 +12,7 @@ import io.quorate.node.peer.GrpcTransport;
 import io.quorate.node.rpc.CallGate;
 import io.quorate.node.rpc.ClusterGrpcService;
 import io.quorate.node.rpc.GrpcServers;
-import io.quorate.node.rpc.LogGrpcService;
+import io.quorate.node.rpc.log.LogGrpcService;
 import io.quorate.node.rpc.TopicGrpcService;
 import io.quorate.node.rpc.UnreadBudget;
 import java.io.IOException;

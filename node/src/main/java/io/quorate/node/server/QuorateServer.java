@@ -15,7 +15,7 @@ import io.quorate.node.peer.GrpcTransport;
 import io.quorate.node.peer.PeerCodec;
 import io.quorate.node.rpc.CallGate;
 import io.quorate.node.rpc.ErrorMapping;
-import io.quorate.node.rpc.LogGrpcService;
+import io.quorate.node.rpc.log.LogGrpcService;
 import io.quorate.node.rpc.UnreadBudget;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.node.warmup.LeaderChangeWarmup;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.rpc;
+package io.quorate.node.rpc.log;
 
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;

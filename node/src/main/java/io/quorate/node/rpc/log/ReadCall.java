@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.rpc;
+package io.quorate.node.rpc.log;
 
+import io.quorate.node.rpc.Answers;
+import io.quorate.node.rpc.CallGate;
+import io.quorate.node.rpc.ErrorMapping;
+import io.quorate.node.rpc.PayloadBytes;
+import io.quorate.node.rpc.SignsOfLife;
+import io.quorate.node.rpc.UnreadAnswers;
+import io.quorate.node.rpc.UnreadBudget;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;

@@ -1,6 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.rpc;
+package io.quorate.node.rpc.log;
 
+import io.quorate.node.rpc.GrpcServers;
+import io.quorate.node.rpc.AliasingMarshaller;
+import io.quorate.node.rpc.Answers;
+import io.quorate.node.rpc.CallGate;
+import io.quorate.node.rpc.ErrorMapping;
+import io.quorate.node.rpc.PayloadBytes;
+import io.quorate.node.rpc.Requests;
+import io.quorate.node.rpc.SignsOfLife;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.BindableService;
@@ -51,9 +59,6 @@ import java.util.function.Supplier;
 
 /** Implements {@code quorate.v1.LogService} with a {@link NodeApi}. Event loop only. */
 public final class LogGrpcService implements BindableService {
-    /** Limit of open append sessions and reads on a node. Further ones are refused as OVERLOADED. */
-    static final int MAX_OPEN_STREAMS = 4096;
-
     /** Limit for the batches of unary appends that wait while the node asks the metadata leader about their topics. */
     private static final long MAX_WAITING_BYTES = 16 << 20;
 
@@ -120,12 +125,12 @@ public final class LogGrpcService implements BindableService {
     }
 
     private boolean refusesStream(StreamObserver<?> client) {
-        if (sessions.size() + reads.size() < MAX_OPEN_STREAMS) {
+        if (sessions.size() + reads.size() < GrpcServers.MAX_OPEN_STREAMS) {
             return false;
         }
         client.onError(ErrorMapping.toStatus(new Refusal(
                 Reason.OVERLOADED,
-                "the node has " + MAX_OPEN_STREAMS + " append sessions and reads open, which is its limit; close some",
+                "the node has " + GrpcServers.MAX_OPEN_STREAMS + " append sessions and reads open, which is its limit; close some",
                 Map.of(),
                 OVERLOADED_RETRY_MILLIS)));
         return true;

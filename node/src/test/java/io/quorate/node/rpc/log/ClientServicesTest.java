@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.rpc;
+package io.quorate.node.rpc.log;
 
+import io.quorate.node.rpc.CallGate;
+import io.quorate.node.rpc.ClusterGrpcService;
+import io.quorate.node.rpc.GrpcServers;
+import io.quorate.node.rpc.TopicGrpcService;
+import io.quorate.node.rpc.UnreadBudget;
+import io.quorate.node.rpc.SignsOfLifeTest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -838,11 +844,11 @@ class ClientServicesTest {
         @Test
         @DisplayName("names the limit when it refuses one stream too many, and still serves unary calls")
         void tooManyStreams() {
-            for (int i = 0; i < LogGrpcService.MAX_OPEN_STREAMS; i++) {
+            for (int i = 0; i < GrpcServers.MAX_OPEN_STREAMS; i++) {
                 LogServiceGrpc.newStub(channel).read(ReadRequest.getDefaultInstance(), new RecordingObserver<>());
             }
             // Calls that wait for the connection may be overtaken by one that does not.
-            Await.until("all reads", () -> node.reads.size() >= LogGrpcService.MAX_OPEN_STREAMS);
+            Await.until("all reads", () -> node.reads.size() >= GrpcServers.MAX_OPEN_STREAMS);
             RecordingObserver<ReadResponse> oneMore = new RecordingObserver<>();
             LogServiceGrpc.newStub(channel).read(ReadRequest.getDefaultInstance(), oneMore);
 
@@ -865,7 +871,7 @@ class ClientServicesTest {
         }
     }
 
-    /** Runs timers ten times sooner, so that signs of life come quickly. {@link SignsOfLifeTest} checks their pace. */
+    /** Runs timers ten times sooner, so that signs of life come quickly. SignsOfLifeTest checks their pace. */
     private record FastTimers(EventLoop loop) implements EventLoop {
         @Override
         public Timer schedule(long delayNanos, Runnable task) {

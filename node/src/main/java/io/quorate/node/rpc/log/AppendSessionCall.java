@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.rpc;
+package io.quorate.node.rpc.log;
 
+import io.quorate.node.rpc.Answers;
+import io.quorate.node.rpc.CallGate;
+import io.quorate.node.rpc.ErrorMapping;
+import io.quorate.node.rpc.PayloadBytes;
+import io.quorate.node.rpc.Requests;
+import io.quorate.node.rpc.SignsOfLife;
 import static java.util.Objects.requireNonNull;
 
 import io.grpc.stub.ServerCallStreamObserver;
