@@ -4,6 +4,7 @@ package io.quorate.live;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.Compression;
 import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
@@ -76,7 +77,7 @@ class PausedReadersLiveTest {
     }
 
     private static void fill(QuorateClient client, String topic) {
-        try (Producer producer = client.producer(topic, ProducerConfig.DEFAULT)) {
+        try (Producer producer = client.producer(topic, ProducerConfig.DEFAULT.withCompression(Compression.NONE))) {
             for (int i = 0; i < RECORDS; i++) {
                 producer.send(LogRecord.of(new byte[RECORD_BYTES]));
             }

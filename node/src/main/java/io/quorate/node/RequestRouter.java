@@ -22,6 +22,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.events.FlightRecorder;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.group.GroupName;
 import io.quorate.node.group.LeaderLocator;
 import io.quorate.node.hosting.HostedReplica;
@@ -290,6 +291,11 @@ final class RequestRouter implements NodeApi {
             }
         });
         return new EventPage(self.value(), events, names, time.millis(), recorder.lastSequence());
+    }
+
+    @Override
+    public int maxBatchVersion() {
+        return metadata.registry().features().isOn(Feature.RECORD_BATCH_2) ? 2 : 1;
     }
 
     @Override

@@ -134,6 +134,11 @@ final class SwitchableApi implements NodeApi {
     }
 
     @Override
+    public int maxBatchVersion() {
+        return current.maxBatchVersion();
+    }
+
+    @Override
     public long timeMillis() {
         return current.timeMillis();
     }

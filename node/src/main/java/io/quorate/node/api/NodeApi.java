@@ -106,6 +106,11 @@ public interface NodeApi {
                 Refusal.of(Refusal.Reason.FEATURE_NOT_ENABLED, "this node does not serve consumer groups"));
     }
 
+    /** The newest version of record batches that the partitions on this node take now. */
+    default int maxBatchVersion() {
+        return 1;
+    }
+
     ClusterView view();
 
     /** Answers with events from this node's flight recorder. */

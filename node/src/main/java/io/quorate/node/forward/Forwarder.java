@@ -13,6 +13,7 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.rpc.ErrorMapping;
+import io.quorate.node.rpc.GrpcServers;
 import io.quorate.node.rpc.UnreadBudget;
 import io.quorate.raft.log.NodeId;
 import io.quorate.wire.Forwarding;
@@ -31,7 +32,7 @@ public final class Forwarder implements ServerInterceptor {
     /** Reads have a limit of their own, so that paused readers cannot shut out writers. */
     static final int MAX_READS = 256;
 
-    static final int MAX_UNARY_CALLS = 1024;
+    static final int MAX_UNARY_CALLS = GrpcServers.MAX_PEER_CALLS_PER_CONNECTION - MAX_READS;
 
     private static final long NO_CONTACT_RETRY_MILLIS = 50;
 

@@ -18,7 +18,7 @@ import java.util.Optional;
  * The HTTP/2 stream of a call, used to end the call at once. gRPC itself sends the status only after all queued
  * messages, which stay in memory until the client reads them. This class drops those messages. Event loop only.
  */
-final class ClientStream {
+public final class ClientStream {
     private final Http2ConnectionHandler connection;
     private final ChannelHandlerContext context;
     private final int id;
@@ -30,7 +30,7 @@ final class ClientStream {
     }
 
     /** Finds the stream of the call that is starting now. It is the newest stream on the client's connection. */
-    static Optional<ClientStream> ofNewCall(Attributes call, NetworkThread network) {
+    public static Optional<ClientStream> ofNewCall(Attributes call, NetworkThread network) {
         return network.accepted(call.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR), call.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
                 .map(channel -> channel.pipeline().context(Http2ConnectionHandler.class))
                 .map(context -> {
@@ -42,14 +42,20 @@ final class ClientStream {
                 });
     }
 
-    /** Drops the queued messages and sends the status. To gRPC, the call then looks as if it had broken. */
-    void end(StatusRuntimeException why) {
+    /**
+     * Drops the queued messages and sends the status. To gRPC, the call then looks as if it had broken.
+     *
+     * @return false if nothing was sent on the stream yet, so that gRPC can close it at once
+     */
+    public boolean end(StatusRuntimeException why) {
         Http2Stream stream = connection.connection().stream(id);
         if (stream != null && stream.isHeadersSent()) {
             connection.encoder().frameWriter().writeHeaders(context, id, trailers(why), 0, true, context.newPromise());
             stream.close();
             context.flush();
+            return true;
         }
+        return false;
     }
 
     private static Http2Headers trailers(StatusRuntimeException why) {

@@ -31,7 +31,8 @@ public final class GrpcServers {
      */
     static final int MAX_CALLS_PER_CONNECTION = 2 * MAX_OPEN_STREAMS;
 
-    private static final int MAX_PEER_CALLS_PER_CONNECTION = 16;
+    /** A peer passes on this many calls of its clients at most. */
+    public static final int MAX_PEER_CALLS_PER_CONNECTION = 1280;
 
     /**
      * A connection with more stream resets than this is closed. That stops clients that open and reset streams as fast

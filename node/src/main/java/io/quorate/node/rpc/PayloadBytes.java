@@ -42,7 +42,7 @@ public final class PayloadBytes {
 
     /** Reads the header of a batch without verifying it. Empty if the bytes are too few for a batch. */
     public static Optional<BatchHeader> headerOf(Payload batch) {
-        return batch.size() < BatchHeader.BYTES + RecordBatch.MIN_RECORD_BYTES
+        return batch.size() < RecordBatch.MIN_BYTES
                 ? Optional.empty()
                 : Optional.of(BatchHeader.read(batch.array(), batch.arrayOffset()));
     }

@@ -4,44 +4,67 @@ package io.quorate.node.server;
 import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
-import io.quorate.node.api.NodeApi;
+import io.quorate.node.NodeSettings;
+import io.quorate.node.forward.Addressee;
+import io.quorate.node.forward.Forwarder;
 import io.quorate.node.peer.GrpcTransport;
 import io.quorate.node.rpc.CallGate;
-import io.quorate.node.rpc.ClusterGrpcService;
 import io.quorate.node.rpc.GrpcServers;
-import io.quorate.node.rpc.log.LogGrpcService;
-import io.quorate.node.rpc.TopicGrpcService;
+import io.quorate.node.rpc.UnreadAnswers;
 import io.quorate.node.rpc.UnreadBudget;
+import io.quorate.node.rpc.guard.RequestGuard;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
-import java.util.function.Supplier;
+import java.util.List;
 
 /** Opens the two gRPC ports of a node with their services. */
 final class Listeners {
-    private Listeners() {}
+    /** Off-heap memory for the requests that are still arriving. Each port has its own, so clients cannot take the peers'. */
+    private static final long UNFINISHED_CLIENT_BYTES = 128 << 20;
 
-    /** Opens the client port: log, topics, cluster, health and reflection. */
-    static Server openForClients(
+    private static final long UNFINISHED_PEER_BYTES = 64 << 20;
+
+    private final ServerOptions options;
+    private final NodeSettings settings;
+    private final NettyEventLoop loop;
+    private final GrpcTransport transport;
+    private final UnreadBudget unread;
+
+    /** The services for clients, behind their gate. The peer port has them too, for forwarded requests. */
+    private final List<ServerServiceDefinition> services;
+
+    Listeners(
             ServerOptions options,
             NettyEventLoop loop,
-            CallGate gate,
+            GrpcTransport transport,
             UnreadBudget unread,
-            HealthReporter health,
-            LogGrpcService log,
-            Supplier<NodeApi> api) {
+            CallGate clientGate,
+            List<BindableService> services) {
+        this.options = options;
+        this.settings = options.settings();
+        this.loop = loop;
+        this.transport = transport;
+        this.unread = unread;
+        this.services = services.stream()
+                .map(service -> ServerInterceptors.intercept(service, clientGate))
+                .toList();
+    }
+
+    /** Opens the client port: the services for clients, health and reflection. */
+    Server openForClients(HealthReporter health) {
         InetSocketAddress address = options.clientListen();
-        NettyServerBuilder server =
-                GrpcServers.forClients(address, loop, options.settings().maxTopicBatchBytes(), unread);
-        server.addService(ServerInterceptors.intercept(log, gate));
-        server.addService(ServerInterceptors.intercept(new TopicGrpcService(api), gate));
-        server.addService(ServerInterceptors.intercept(new ClusterGrpcService(api, ServerVersion.current()), gate));
-        server.addService(health.service());
-        server.addService(ProtoReflectionServiceV1.newInstance());
-        server.addService(alphaReflection());
+        NettyServerBuilder server = GrpcServers.forClients(address, loop, settings.maxTopicBatchBytes(), unread);
+        RequestGuard guard = new RequestGuard(server, loop, loop.clock(), UNFINISHED_CLIENT_BYTES);
+        Forwarder forwarder = new Forwarder(settings.clusterId(), transport::forwardChannel, unread);
+        services.forEach(service -> guard.addService(ServerInterceptors.intercept(service, forwarder)));
+        guard.addService(health.service().bindService());
+        guard.addService(ProtoReflectionServiceV1.newInstance().bindService());
+        guard.addService(alphaReflection().bindService());
         return open(server, address, "clients");
     }
 
@@ -50,15 +73,18 @@ final class Listeners {
         return ProtoReflectionService.newInstance();
     }
 
-    /** Opens the peer port: peers and, if asked for, fault injection. */
-    static Server openForPeers(ServerOptions options, NettyEventLoop loop, CallGate gate, GrpcTransport transport) {
+    /** Opens the peer port: peers, forwarded requests and, if asked for, fault injection. */
+    Server openForPeers(CallGate gate) {
         InetSocketAddress address = options.peerListen();
-        NettyServerBuilder server =
-                GrpcServers.forPeers(address, loop, options.settings().maxTopicBatchBytes());
-        server.addService(ServerInterceptors.intercept(transport.service(), gate));
+        NettyServerBuilder server = GrpcServers.forPeers(address, loop, settings.maxTopicBatchBytes());
+        RequestGuard guard = new RequestGuard(server, loop, loop.clock(), UNFINISHED_PEER_BYTES);
+        guard.addPeerService(ServerInterceptors.intercept(transport.service(), gate));
         if (options.faultInjection()) {
-            server.addService(ServerInterceptors.intercept(transport.faultService(), gate));
+            guard.addService(ServerInterceptors.intercept(transport.faultService(), gate));
         }
+        UnreadAnswers accounting = new UnreadAnswers(unread, loop);
+        Addressee self = new Addressee(settings.clusterId(), settings.nodeId());
+        services.forEach(service -> guard.addService(ServerInterceptors.intercept(service, accounting, self)));
         return open(server, address, "peers");
     }
 

@@ -3,6 +3,7 @@ package io.quorate.node.server;
 
 import static java.util.Objects.requireNonNull;
 
+import io.grpc.BindableService;
 import io.grpc.Server;
 import io.quorate.logstore.io.NioDisk;
 import io.quorate.logstore.io.ReadOnlyNioDisk;
@@ -14,15 +15,18 @@ import io.quorate.node.metrics.NodeMetrics;
 import io.quorate.node.peer.GrpcTransport;
 import io.quorate.node.peer.PeerCodec;
 import io.quorate.node.rpc.CallGate;
+import io.quorate.node.rpc.ClusterGrpcService;
 import io.quorate.node.rpc.ErrorMapping;
-import io.quorate.node.rpc.log.LogGrpcService;
+import io.quorate.node.rpc.TopicGrpcService;
 import io.quorate.node.rpc.UnreadBudget;
+import io.quorate.node.rpc.log.LogGrpcService;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.node.warmup.LeaderChangeWarmup;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
@@ -41,8 +45,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one node with real sockets, files and threads. It serves gRPC on two ports and has four threads: the event loop,
- * and one each for flushes, reads and background work.
+ * Runs one node with real sockets, files and threads. It serves gRPC on two ports and has five threads: the event loop,
+ * and one each for flushes, reads, decoding and background work.
  *
  * <p>A server starts once and stops once. Any thread except the node's own may call the public methods.
  */
@@ -62,6 +66,7 @@ public final class QuorateServer implements AutoCloseable {
     private final NettyEventLoop loop;
     private final WorkerThread flushThread;
     private final WorkerThread readThread;
+    private final WorkerThread decodeThread;
     private final WorkerThread backgroundThread;
     private final GrpcTransport transport;
     private final CallGate clientGate = new CallGate(this::fail);
@@ -96,6 +101,7 @@ public final class QuorateServer implements AutoCloseable {
         this.loop = new NettyEventLoop(threads + "loop", this::fail);
         this.flushThread = new WorkerThread(threads + "flush", this::fail);
         this.readThread = new WorkerThread(threads + "read", this::fail);
+        this.decodeThread = new WorkerThread(threads + "decode", this::fail);
         this.backgroundThread = new WorkerThread(threads + "background", this::fail);
         this.transport = new GrpcTransport(
                 settings.clusterId(),
@@ -105,7 +111,7 @@ public final class QuorateServer implements AutoCloseable {
                 loop,
                 loop,
                 prng.split());
-        this.log = new LogGrpcService(this::api, loop);
+        this.log = new LogGrpcService(this::api, loop, decodeThread);
         this.unread = new UnreadBudget(options.maxUnreadBytes(), loop);
         this.health = new HealthReporter(loop);
     }
@@ -218,8 +224,11 @@ public final class QuorateServer implements AutoCloseable {
     }
 
     private void open(UnaryOperator<NodeRuntime.Seams> wrap) {
-        clientServer = Listeners.openForClients(options, loop, clientGate, unread, health, log, this::api);
-        peerServer = Listeners.openForPeers(options, loop, peerGate, transport);
+        List<BindableService> services = List.of(
+                log, new TopicGrpcService(this::api), new ClusterGrpcService(this::api, ServerVersion.current()));
+        Listeners listeners = new Listeners(options, loop, transport, unread, clientGate, services);
+        clientServer = listeners.openForClients(health);
+        peerServer = listeners.openForPeers(peerGate);
         settings = withActualPorts(settings, clientServer.getPort(), peerServer.getPort());
         peerGate.open();
         onLoop(() -> startRuntime(wrap));
@@ -379,7 +388,7 @@ public final class QuorateServer implements AutoCloseable {
                 peerServer.shutdownNow();
                 await(STEP_TIMEOUT, peerServer::awaitTermination);
             }
-            for (WorkerThread worker : new WorkerThread[] {flushThread, readThread, backgroundThread}) {
+            for (WorkerThread worker : new WorkerThread[] {flushThread, readThread, backgroundThread, decodeThread}) {
                 await(STEP_TIMEOUT, (time, unit) -> worker.close(Duration.of(time, unit.toChronoUnit())));
             }
             loop.close(withinDeadline(STEP_TIMEOUT));

@@ -8,24 +8,31 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.rpc.ErrorInfo;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.reflection.v1.ServiceResponse;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.testing.Await;
+import io.quorate.v1.AppendRequest;
 import io.quorate.v1.AppendResult;
 import io.quorate.v1.AppendSessionBatch;
 import io.quorate.v1.AppendSessionOpen;
 import io.quorate.v1.AppendSessionRequest;
 import io.quorate.v1.AppendSessionResponse;
+import io.quorate.v1.CreateTopicRequest;
 import io.quorate.v1.GetTailRequest;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.ReadBatch;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
+import io.quorate.v1.TopicServiceGrpc;
+import io.quorate.v1.TrimRequest;
+import io.quorate.wire.Forwarding;
 import io.quorate.wire.RecordBatchBuilder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -167,13 +174,16 @@ class ServedLogTest {
     }
 
     @Test
-    @DisplayName("redirects a client to the leader's address")
+    @DisplayName("redirects a client to the leader's address, if the client asks for that")
     void notLeader() throws Exception {
         int leader = cluster.leaderOf(log.topic(), 0);
         int other = leader == 1 ? 2 : 1;
+        Metadata direct = new Metadata();
+        direct.put(Forwarding.HEADER, Forwarding.NEVER);
 
         StatusRuntimeException refused =
                 assertThrows(StatusRuntimeException.class, () -> LogServiceGrpc.newBlockingStub(cluster.channel(other))
+                        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(direct))
                         .append(log.plain("x")));
 
         assertEquals(Status.Code.FAILED_PRECONDITION, refused.getStatus().getCode());
@@ -232,5 +242,50 @@ class ServedLogTest {
                         .map(ServiceResponse::getName)
                         .sorted()
                         .toList());
+    }
+
+    @Test
+    @DisplayName("can be created, written exactly once, read and trimmed at any node")
+    void anyNode() {
+        for (int node = 1; node <= 3; node++) {
+            var stub = LogServiceGrpc.newBlockingStub(cluster.channel(node));
+            long offset = node - 1;
+            AppendRequest.Builder append = log.plain("at " + node).toBuilder().setExpectedNextOffset(offset);
+            append.getRecordsBuilder().setProducerId(7).setBaseSequence(offset);
+
+            assertEquals(
+                    "at" + node,
+                    TopicServiceGrpc.newBlockingStub(cluster.channel(node))
+                            .createTopic(CreateTopicRequest.newBuilder()
+                                    .setTopic("at" + node)
+                                    .build())
+                            .getTopic()
+                            .getName());
+            assertEquals(offset, stub.append(append.build()).getResult().getBaseOffset());
+            assertTrue(stub.append(append.build()).getResult().getDuplicate());
+            assertEquals(
+                    offset + 1,
+                    stub.getTail(GetTailRequest.newBuilder()
+                                    .setTopic(log.topic())
+                                    .build())
+                            .getHighWatermark());
+            assertEquals(
+                    offset,
+                    stub.trim(TrimRequest.newBuilder()
+                                    .setTopic(log.topic())
+                                    .setBeforeOffset(offset)
+                                    .build())
+                            .getLowWatermark());
+            assertEquals(
+                    "at " + node,
+                    stub.read(ReadRequest.newBuilder()
+                                    .setTopic(log.topic())
+                                    .setPlain(true)
+                                    .build())
+                            .next()
+                            .getRecords(0)
+                            .getValue()
+                            .toStringUtf8());
+        }
     }
 }

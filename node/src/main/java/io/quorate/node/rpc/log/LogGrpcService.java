@@ -1,31 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.rpc.log;
 
-import io.quorate.node.rpc.GrpcServers;
-import io.quorate.node.rpc.AliasingMarshaller;
-import io.quorate.node.rpc.Answers;
-import io.quorate.node.rpc.CallGate;
-import io.quorate.node.rpc.ErrorMapping;
-import io.quorate.node.rpc.PayloadBytes;
-import io.quorate.node.rpc.Requests;
-import io.quorate.node.rpc.SignsOfLife;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.quorate.node.api.AppendListener;
-import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadConsistency;
-import io.quorate.node.api.ReadSpec;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.rpc.AliasingMarshaller;
+import io.quorate.node.rpc.Answers;
+import io.quorate.node.rpc.CallGate;
+import io.quorate.node.rpc.ErrorMapping;
+import io.quorate.node.rpc.PayloadBytes;
+import io.quorate.node.rpc.Requests;
 import io.quorate.node.rpc.Requests.InvalidRequestException;
+import io.quorate.node.rpc.SignsOfLife;
 import io.quorate.node.seam.EventLoop;
-import io.quorate.raft.log.Payload;
+import io.quorate.v1.AppendLaneRequest;
+import io.quorate.v1.AppendLaneResponse;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.AppendResponse;
 import io.quorate.v1.AppendResult;
@@ -34,48 +29,40 @@ import io.quorate.v1.AppendSessionOpen;
 import io.quorate.v1.AppendSessionOpened;
 import io.quorate.v1.AppendSessionRequest;
 import io.quorate.v1.AppendSessionResponse;
-import io.quorate.v1.Consistency;
 import io.quorate.v1.Durability;
 import io.quorate.v1.FindOffsetRequest;
 import io.quorate.v1.FindOffsetResponse;
 import io.quorate.v1.GetTailRequest;
 import io.quorate.v1.GetTailResponse;
 import io.quorate.v1.LogServiceGrpc;
-import io.quorate.v1.PlainRecord;
-import io.quorate.v1.PlainRecords;
+import io.quorate.v1.MultiAppendRequest;
+import io.quorate.v1.MultiAppendResponse;
+import io.quorate.v1.MultiReadRequest;
+import io.quorate.v1.MultiReadResponse;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
 import io.quorate.v1.TrimRequest;
 import io.quorate.v1.TrimResponse;
-import io.quorate.wire.RecordBatchBuilder;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
-import java.util.Map;
-import java.util.OptionalLong;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Implements {@code quorate.v1.LogService} with a {@link NodeApi}. Event loop only. */
 public final class LogGrpcService implements BindableService {
-    /** Limit for the batches of unary appends that wait while the node asks the metadata leader about their topics. */
-    private static final long MAX_WAITING_BYTES = 16 << 20;
+    private final LogContext context;
 
-    private static final long OVERLOADED_RETRY_MILLIS = 1_000;
-
-    private final Supplier<NodeApi> api;
-    private final EventLoop loop;
-    private final Set<AppendSessionCall> sessions = new LinkedHashSet<>();
-    private final Set<ReadCall> reads = new LinkedHashSet<>();
-    private final SignsOfLife signs;
-    private long waitingBytes;
-
-    /** @param api is called only after a call has passed the {@link CallGate}, so the node is running */
-    public LogGrpcService(Supplier<NodeApi> api, EventLoop loop) {
-        this.api = api;
-        this.loop = loop;
-        this.signs = new SignsOfLife(loop);
+    /**
+     * @param api is called only after a call has passed the {@link CallGate}, so the node is running
+     * @param decodeThread decodes batches for the readers that cannot; it must run one task at a time
+     */
+    public LogGrpcService(Supplier<NodeApi> api, EventLoop loop, Executor decodeThread) {
+        this.context = new LogContext(
+                api,
+                loop,
+                new SignsOfLife(loop),
+                new OpenStreams(),
+                new WaitingAppends(),
+                new DecodeTurns(loop, decodeThread));
     }
 
     @Override
@@ -100,6 +87,10 @@ public final class LogGrpcService implements BindableService {
                             .toByteString())
                     .getBatch();
             PayloadBytes.toPayload(sent.getBatch());
+            MultiAppendRequest.parseFrom(MultiAppendRequest.newBuilder()
+                    .addItems(AppendLaneRequest.newBuilder().setBatch(sent))
+                    .build()
+                    .toByteString());
         } catch (InvalidProtocolBufferException impossible) {
             throw new AssertionError("cannot parse a message that was just encoded", impossible);
         }
@@ -111,112 +102,27 @@ public final class LogGrpcService implements BindableService {
                         .setDurability(Durability.DURABILITY_QUORUM_FSYNC))
                 .build()
                 .toByteString();
+        MultiAppendResponse.newBuilder()
+                .addItems(AppendLaneResponse.newBuilder().setLane(1))
+                .build()
+                .toByteString();
     }
 
     /** Ends all reads now. Each append session ends once its pending batches are answered. */
     public void shutDown() {
-        new ArrayList<>(sessions).forEach(AppendSessionCall::shutDown);
-        new ArrayList<>(reads).forEach(ReadCall::shutDown);
+        context.streams().shutDown();
     }
 
     /** Whether no session and no read is open. */
     public boolean isIdle() {
-        return sessions.isEmpty() && reads.isEmpty();
-    }
-
-    private boolean refusesStream(StreamObserver<?> client) {
-        if (sessions.size() + reads.size() < GrpcServers.MAX_OPEN_STREAMS) {
-            return false;
-        }
-        client.onError(ErrorMapping.toStatus(new Refusal(
-                Reason.OVERLOADED,
-                "the node has " + GrpcServers.MAX_OPEN_STREAMS + " append sessions and reads open, which is its limit; close some",
-                Map.of(),
-                OVERLOADED_RETRY_MILLIS)));
-        return true;
-    }
-
-    /**
-     * Whether a request for this partition would wait for the metadata leader. The node may keep the callback for a
-     * while, so it must not refer to the batch.
-     */
-    private static boolean wouldWait(NodeApi node, TopicPartition partition) {
-        AtomicBoolean answered = new AtomicBoolean();
-        node.whenKnown(partition, refusal -> answered.set(true));
-        return !answered.get();
-    }
-
-    private static Refusal tooManyWait() {
-        return new Refusal(
-                Reason.OVERLOADED,
-                "too many appends to unknown topics wait for the metadata leader; the limit is " + MAX_WAITING_BYTES
-                        + " bytes",
-                Map.of(),
-                OVERLOADED_RETRY_MILLIS);
-    }
-
-    private static ReadConsistency consistency(Consistency consistency) throws InvalidRequestException {
-        return switch (consistency) {
-            case CONSISTENCY_UNSPECIFIED, CONSISTENCY_LEADER -> ReadConsistency.LEADER;
-            case CONSISTENCY_LINEARIZABLE_ANY_REPLICA -> ReadConsistency.LINEARIZABLE_ANY_REPLICA;
-            case CONSISTENCY_LOCAL -> ReadConsistency.LOCAL;
-            case UNRECOGNIZED ->
-                throw new InvalidRequestException(
-                        "consistency",
-                        "this server knows CONSISTENCY_LEADER, CONSISTENCY_LINEARIZABLE_ANY_REPLICA and CONSISTENCY_LOCAL");
-        };
-    }
-
-    private static ReadSpec.From startOf(ReadRequest request) throws InvalidRequestException {
-        return switch (request.getFromCase()) {
-            case OFFSET -> new ReadSpec.From.Offset(Requests.number("offset", request.getOffset()));
-            case LATEST -> requireTrue("latest", request.getLatest(), new ReadSpec.From.Latest());
-            case EARLIEST -> requireTrue("earliest", request.getEarliest(), new ReadSpec.From.Earliest());
-            case FROM_NOT_SET -> new ReadSpec.From.Earliest();
-        };
-    }
-
-    private static ReadSpec.From requireTrue(String field, boolean value, ReadSpec.From from)
-            throws InvalidRequestException {
-        if (!value) {
-            throw new InvalidRequestException(field, "must be true or absent, was false");
-        }
-        return from;
-    }
-
-    private static ReadSpec specOf(ReadRequest request) throws InvalidRequestException {
-        return new ReadSpec(
-                startOf(request),
-                Requests.optional(request.hasUntilOffset(), "until_offset", request.getUntilOffset()),
-                Requests.number("max_records", request.getMaxRecords()),
-                request.getFollow(),
-                consistency(request.getConsistency()));
+        return context.streams().isEmpty();
     }
 
     private final class Handlers extends LogServiceGrpc.LogServiceImplBase {
         @Override
         public void append(AppendRequest request, StreamObserver<AppendResponse> client) {
             try {
-                TopicPartition partition =
-                        Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId());
-                Payload batch = batchOf(request);
-                OptionalLong triedSince = triedSince(request);
-                OptionalLong generation =
-                        Requests.optional(request.hasGeneration(), "generation", request.getGeneration());
-                NodeApi node = api.get();
-                boolean mayWait = waitingBytes == 0 || waitingBytes + batch.size() <= MAX_WAITING_BYTES;
-                if (!mayWait && wouldWait(node, partition)) {
-                    client.onError(ErrorMapping.toStatus(tooManyWait()));
-                    return;
-                }
-                UnaryAppend append = new UnaryAppend(batch, triedSince, client);
-                Consumer<Refusal> refuse = append::onRefused;
-                waitingBytes += batch.size();
-                node.whenKnown(partition, refusal -> {
-                    waitingBytes -= batch.size();
-                    Answers.unlessRefused(refusal, refuse, () -> node.openAppend(partition, generation)
-                            .ifOkOrElse(append, refuse));
-                });
+                UnaryAppend.serve(context, request, client);
             } catch (InvalidRequestException invalid) {
                 client.onError(ErrorMapping.toStatus(invalid.refusal()));
             }
@@ -224,30 +130,29 @@ public final class LogGrpcService implements BindableService {
 
         @Override
         public StreamObserver<AppendSessionRequest> appendSession(StreamObserver<AppendSessionResponse> client) {
-            AppendSessionCall session = new AppendSessionCall(
-                    api.get(), loop, signs, (ServerCallStreamObserver<AppendSessionResponse>) client, sessions::remove);
-            if (!refusesStream(client)) {
-                sessions.add(session);
-                session.start();
-            }
-            return session;
+            AppendSessionCall call =
+                    new AppendSessionCall(context, (ServerCallStreamObserver<AppendSessionResponse>) client);
+            call.start();
+            return call;
+        }
+
+        @Override
+        public StreamObserver<MultiAppendRequest> multiAppend(StreamObserver<MultiAppendResponse> client) {
+            MultiAppendCall call = new MultiAppendCall(context, (ServerCallStreamObserver<MultiAppendResponse>) client);
+            call.start();
+            return call;
+        }
+
+        @Override
+        public StreamObserver<MultiReadRequest> multiRead(StreamObserver<MultiReadResponse> client) {
+            MultiReadCall call = new MultiReadCall(context, (ServerCallStreamObserver<MultiReadResponse>) client);
+            call.start();
+            return call;
         }
 
         @Override
         public void read(ReadRequest request, StreamObserver<ReadResponse> client) {
-            ReadCall read = new ReadCall((ServerCallStreamObserver<ReadResponse>) client, signs, reads::remove);
-            if (refusesStream(client)) {
-                return;
-            }
-            try {
-                TopicPartition partition =
-                        Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId());
-                ReadSpec spec = specOf(request);
-                reads.add(read);
-                read.start(api.get(), partition, spec);
-            } catch (InvalidRequestException invalid) {
-                client.onError(ErrorMapping.toStatus(invalid.refusal()));
-            }
+            new ReadCall(context, (ServerCallStreamObserver<ReadResponse>) client).start(request);
         }
 
         @Override
@@ -255,7 +160,7 @@ public final class LogGrpcService implements BindableService {
             try {
                 TopicPartition partition =
                         Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId());
-                ReadConsistency consistency = consistency(request.getConsistency());
+                ReadConsistency consistency = ReadRequests.consistency(request.getConsistency());
                 whenKnown(
                         partition,
                         client,
@@ -267,6 +172,7 @@ public final class LogGrpcService implements BindableService {
                                         .setHighWatermark(marks.highWatermark())
                                         .setGeneration(marks.generation())
                                         .setLeaderId(marks.leaderId())
+                                        .setMaxBatchVersion(node.maxBatchVersion())
                                         .build())));
             } catch (InvalidRequestException invalid) {
                 client.onError(ErrorMapping.toStatus(invalid.refusal()));
@@ -279,7 +185,7 @@ public final class LogGrpcService implements BindableService {
                 TopicPartition partition =
                         Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId());
                 long appendTimeMillis = Requests.number("append_time_ms", request.getAppendTimeMs());
-                ReadConsistency consistency = consistency(request.getConsistency());
+                ReadConsistency consistency = ReadRequests.consistency(request.getConsistency());
                 whenKnown(
                         partition,
                         client,
@@ -321,67 +227,8 @@ public final class LogGrpcService implements BindableService {
         }
 
         private void whenKnown(TopicPartition partition, StreamObserver<?> client, Consumer<NodeApi> answer) {
-            NodeApi node = api.get();
+            NodeApi node = context.api();
             Answers.whenKnown(node, partition, client, () -> answer.accept(node));
-        }
-
-        private OptionalLong triedSince(AppendRequest request) throws InvalidRequestException {
-            if (request.hasTriedSinceOffset() && request.hasRecords()) {
-                throw new InvalidRequestException(
-                        "tried_since_offset", "plain `records` cannot be recognised as duplicates; send a `batch`");
-            }
-            return Requests.optional(
-                    request.hasTriedSinceOffset(), "tried_since_offset", request.getTriedSinceOffset());
-        }
-
-        private Payload batchOf(AppendRequest request) throws InvalidRequestException {
-            return switch (request.getContentCase()) {
-                case BATCH -> PayloadBytes.toPayload(request.getBatch());
-                case RECORDS -> encode(request.getRecords());
-                case CONTENT_NOT_SET ->
-                    throw new InvalidRequestException("content", "set `records` or an encoded `batch`");
-            };
-        }
-
-        private Payload encode(PlainRecords records) throws InvalidRequestException {
-            if (records.getRecordsCount() == 0) {
-                throw new InvalidRequestException("records", "at least one, was empty");
-            }
-            long now = api.get().timeMillis();
-            RecordBatchBuilder builder = new RecordBatchBuilder(records.getSerializedSize());
-            for (PlainRecord record : records.getRecordsList()) {
-                builder.append(
-                        now,
-                        record.hasKey() ? record.getKey().toByteArray() : null,
-                        record.getValue().toByteArray());
-            }
-            return Payload.wrap(builder.build(0, 0, 0));
-        }
-    }
-
-    /** Hands one batch to its partition and sends the outcome to the client. */
-    private record UnaryAppend(Payload batch, OptionalLong triedSince, StreamObserver<AppendResponse> client)
-            implements Consumer<AppendTarget>, AppendListener {
-        @Override
-        public void accept(AppendTarget target) {
-            target.append(batch, triedSince, this);
-        }
-
-        @Override
-        public void onCommitted(long baseOffset, long generation, boolean duplicate) {
-            client.onNext(AppendResponse.newBuilder()
-                    .setResult(AppendResult.newBuilder()
-                            .setBaseOffset(baseOffset)
-                            .setGeneration(generation)
-                            .setDuplicate(duplicate)
-                            .setDurability(Durability.DURABILITY_QUORUM_FSYNC))
-                    .build());
-            client.onCompleted();
-        }
-
-        @Override
-        public void onRefused(Refusal refusal) {
-            client.onError(ErrorMapping.toStatus(refusal));
         }
     }
 }

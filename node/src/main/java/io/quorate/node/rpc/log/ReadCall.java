@@ -1,181 +1,79 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.rpc.log;
 
-import io.quorate.node.rpc.Answers;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.rpc.CallGate;
 import io.quorate.node.rpc.ErrorMapping;
-import io.quorate.node.rpc.PayloadBytes;
-import io.quorate.node.rpc.SignsOfLife;
+import io.quorate.node.rpc.Retries;
 import io.quorate.node.rpc.UnreadAnswers;
-import io.quorate.node.rpc.UnreadBudget;
-import io.grpc.stub.ServerCallStreamObserver;
-import io.quorate.node.api.Marks;
-import io.quorate.node.api.NodeApi;
-import io.quorate.node.api.ReadSession;
-import io.quorate.node.api.ReadSink;
-import io.quorate.node.api.ReadSpec;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.TopicPartition;
-import io.quorate.raft.log.LogEntry;
-import io.quorate.v1.ReadBatch;
+import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
-import java.util.List;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Serves one read: sends entries in responses of about {@link #MAX_RESPONSE_BYTES}, as fast as the client reads them. A
- * client gets more only after it has read everything. {@link UnreadBudget} limits the memory of all reads together.
+ * Carries one {@link PartitionRead} on a stream of its own. The client gets more only after it has read everything.
  * Event loop only.
  */
-final class ReadCall implements ReadSink {
-    static final int MAX_RESPONSE_BYTES = 1 << 20;
-
+final class ReadCall implements PartitionRead.Outlet, OpenStreams.Call {
+    private final LogContext context;
     private final ServerCallStreamObserver<ReadResponse> client;
-    private final UnreadBudget.Account unread = UnreadAnswers.account();
-    private final Consumer<ReadCall> onEnded;
-    private final SignsOfLife signs;
+    private final PartitionRead read;
     private Runnable endSigns = () -> {};
-    private @Nullable ReadSession session;
-    private @Nullable Marks lastSent;
-    private boolean ended;
 
-    ReadCall(ServerCallStreamObserver<ReadResponse> client, SignsOfLife signs, Consumer<ReadCall> onEnded) {
+    ReadCall(LogContext context, ServerCallStreamObserver<ReadResponse> client) {
+        this.context = context;
         this.client = client;
-        this.signs = signs;
-        this.onEnded = onEnded;
-        client.setOnReadyHandler(this::resume);
-        client.setOnCancelHandler(this::cancelled);
-        client.setOnCloseHandler(this::cancelled);
+        this.read = new PartitionRead(context, this, UnreadAnswers.account());
     }
 
-    void start(NodeApi api, TopicPartition partition, ReadSpec spec) {
-        api.whenKnown(
-                partition,
-                refusal -> Answers.unlessRefused(refusal, this::onRefused, () -> open(api, partition, spec)));
-    }
-
-    private void open(NodeApi api, TopicPartition partition, ReadSpec spec) {
-        if (!ended) {
-            api.read(partition, spec, this).ifOkOrElse(opened -> onOpened(opened, spec), this::onRefused);
+    void start(ReadRequest request) {
+        client.setOnReadyHandler(read::resume);
+        client.setOnCancelHandler(this::end);
+        client.setOnCloseHandler(this::end);
+        if (context.streams().admit(this, client)) {
+            if (request.getFollow()) {
+                endSigns = context.signs().begin(this::sendSignOfLife);
+            }
+            read.start(request);
         }
     }
 
-    private void onOpened(ReadSession opened, ReadSpec spec) {
-        session = opened;
-        if (spec.follow()) {
-            endSigns = signs.begin(() -> sendSignOfLife(opened));
-        }
-    }
-
-    private void sendSignOfLife(ReadSession session) {
-        if (isReady()) {
-            session.marks().ifPresent(marks -> {
-                client.onNext(responseWith(marks).build());
-                lastSent = marks;
-            });
+    private void sendSignOfLife() {
+        if (client.isReady()) {
+            read.currentMarks().ifPresent(read::sendMarks);
         }
     }
 
     @Override
     public boolean isReady() {
-        return !ended && client.isReady();
+        return client.isReady();
     }
 
     @Override
-    public boolean hasRoomFor(long sizeBytes) {
-        if (sizeBytes == 0) {
-            unread.cancelReservation();
-            return true;
-        }
-        return unread.reserve(UnreadAnswers.footprint(sizeBytes), this::resume);
+    public void respond(ReadResponse response, long costBytes) {
+        client.onNext(response);
     }
 
     @Override
-    public void onEntries(List<LogEntry> entries, Marks marks) {
-        if (ended) {
-            return;
-        }
-        ReadResponse.Builder response = responseWith(marks);
-        long bytes = 0;
-        for (LogEntry entry : entries) {
-            if (bytes > 0 && bytes + entry.sizeBytes() > MAX_RESPONSE_BYTES) {
-                client.onNext(response.build());
-                response = responseWith(marks);
-                bytes = 0;
-            }
-            bytes += entry.sizeBytes();
-            response.addBatches(ReadBatch.newBuilder()
-                    .setBaseOffset(entry.baseOffset())
-                    .setGeneration(entry.term())
-                    .setAppendTimeMs(entry.timestampMillis())
-                    .setBatch(PayloadBytes.toByteString(entry.payload())));
-        }
-        client.onNext(response.build());
-        unread.cancelReservation();
-        lastSent = marks;
-    }
-
-    @Override
-    public void onCaughtUp(Marks marks) {
-        if (!ended && !marks.equals(lastSent)) {
-            client.onNext(responseWith(marks).build());
-            lastSent = marks;
-        }
-    }
-
-    @Override
-    public void onEnd(Marks marks) {
-        onCaughtUp(marks);
-        if (!ended) {
-            client.onCompleted();
-            end();
-        }
+    public void onFinished() {
+        client.onCompleted();
+        end();
     }
 
     @Override
     public void onRefused(Refusal refusal) {
-        if (!ended) {
-            client.onError(ErrorMapping.toStatus(refusal));
-            end();
-        }
+        client.onError(ErrorMapping.withRetryable(refusal, Retries.mayHelp(refusal, true)));
+        end();
     }
 
-    /** Ends the read as SHUTTING_DOWN. */
-    void shutDown() {
-        if (!ended) {
-            onRefused(CallGate.shuttingDown());
-            if (session != null) {
-                session.cancel();
-            }
-        }
-    }
-
-    private void resume() {
-        if (!ended && session != null) {
-            session.resume();
-        }
-    }
-
-    private void cancelled() {
-        if (!ended) {
-            end();
-            if (session != null) {
-                session.cancel();
-            }
-        }
+    @Override
+    public void shutDown() {
+        read.onRefused(CallGate.shuttingDown());
     }
 
     private void end() {
-        ended = true;
+        read.cancel();
         endSigns.run();
-        onEnded.accept(this);
-    }
-
-    private static ReadResponse.Builder responseWith(Marks marks) {
-        return ReadResponse.newBuilder()
-                .setHighWatermark(marks.highWatermark())
-                .setLowWatermark(marks.lowWatermark())
-                .setGeneration(marks.generation());
+        context.streams().remove(this);
     }
 }

@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.rpc.log;
 
-import io.quorate.node.rpc.CallGate;
-import io.quorate.node.rpc.ClusterGrpcService;
-import io.quorate.node.rpc.GrpcServers;
-import io.quorate.node.rpc.TopicGrpcService;
-import io.quorate.node.rpc.UnreadBudget;
-import io.quorate.node.rpc.SignsOfLifeTest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -35,6 +29,11 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.rpc.CallGate;
+import io.quorate.node.rpc.ClusterGrpcService;
+import io.quorate.node.rpc.GrpcServers;
+import io.quorate.node.rpc.TopicGrpcService;
+import io.quorate.node.rpc.UnreadBudget;
 import io.quorate.node.seam.Clock;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.server.NettyEventLoop;
@@ -76,6 +75,7 @@ import io.quorate.v1.ReplicaRole;
 import io.quorate.v1.Scrub;
 import io.quorate.v1.Topic;
 import io.quorate.v1.TopicServiceGrpc;
+import io.quorate.v1.Watermarks;
 import io.quorate.wire.BatchHeader;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -120,7 +120,7 @@ class ClientServicesTest {
     @BeforeEach
     void start() throws IOException {
         loop = new NettyEventLoop("test-loop", fatal::set);
-        log = new LogGrpcService(() -> node, new FastTimers(loop));
+        log = new LogGrpcService(() -> node, new FastTimers(loop), Runnable::run);
         unread = new UnreadBudget(MAX_UNREAD_BYTES, loop);
         server = GrpcServers.forClients(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), loop, MAX_BATCH_BYTES, unread)
@@ -398,7 +398,7 @@ class ClientServicesTest {
         @Test
         @DisplayName("stops reading at the limit of unanswered batches, and continues when one is answered")
         void boundedByCount() {
-            int max = AppendSessionCall.MAX_UNANSWERED_BATCHES;
+            int max = AppendSession.MAX_UNANSWERED_BATCHES;
             sendOpen();
             IntStream.rangeClosed(1, max + 10).forEach(id -> send(id, 1));
             awaitAppend(max - 1);
@@ -416,7 +416,7 @@ class ClientServicesTest {
         @DisplayName("stops reading at the limit of unanswered bytes")
         void boundedByBytes() {
             int batch = 1 << 20;
-            int max = (int) (AppendSessionCall.MAX_UNANSWERED_BYTES / batch);
+            int max = (int) (AppendSession.MAX_UNANSWERED_BYTES / batch);
             sendOpen();
             IntStream.rangeClosed(1, max + 2).forEach(id -> send(id, batch));
             awaitAppend(max - 1);
@@ -544,14 +544,19 @@ class ClientServicesTest {
         }
 
         @Test
-        @DisplayName("keeps sending empty responses while the node leads")
+        @DisplayName("keeps sending the watermarks while the node leads")
         void signsOfLife() {
             node.givesSigns = true;
             sendOpen();
 
             answers.awaitMessages(3);
 
-            assertEquals(AppendSessionResponse.getDefaultInstance(), answers.messages.get(2));
+            assertEquals(
+                    AppendSessionResponse.newBuilder()
+                            .setWatermarks(
+                                    Watermarks.newBuilder().setLowWatermark(5).setHighWatermark(100))
+                            .build(),
+                    answers.messages.get(2));
         }
     }
 
