@@ -15,7 +15,7 @@ import java.util.Objects;
  * @param initialBackoff  first pause before a retry; the next ones double, with jitter
  * @param maxBackoff      longest pause between two retries
  * @param readBufferBytes memory for records that all readers together fetch ahead of their callers. A reader whose
- *                        caller waits always gets its next records. Each reader needs another 100 KB or so
+ *                        caller waits always gets its next records
  * @param metrics         hears what the client does
  */
 public record ClientConfig(

@@ -2,6 +2,7 @@
 package io.quorate.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
 import io.quorate.client.QuorateException.Kind;
@@ -117,5 +118,23 @@ class BatchVersionsTest extends ProducerFixture {
 
         assertEquals(Kind.FEATURE_NOT_ENABLED, failure(deletion).kind());
         assertEquals(List.of("a", "b"), cluster.values(0));
+    }
+
+    @Test
+    @DisplayName("are divided when they are too large even after compression")
+    void divided() throws Exception {
+        Producer producer = producer(1, 1, ProducerConfig.DEFAULT.withCompression(Compression.LZ4));
+        List<String> values =
+                IntStream.range(0, 1_000).mapToObj(i -> i + "x".repeat(100)).toList();
+        cluster.elect(0, 0);
+        values.forEach(value -> producer.send(record(value)));
+
+        cluster.maxBatchBytes = 3_000;
+        cluster.elect(0, 1);
+        producer.flush();
+
+        assertEquals(values, cluster.values(0));
+        assertTrue(cluster.awaitReceived(1).stream()
+                .anyMatch(batch -> batch.bytes().size() > 3_000));
     }
 }

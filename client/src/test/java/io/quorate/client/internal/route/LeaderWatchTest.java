@@ -3,6 +3,7 @@ package io.quorate.client.internal.route;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.ClientConfig;
 import io.quorate.client.fake.FakeCluster;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -90,5 +92,18 @@ class LeaderWatchTest {
         nodes.elect(0, 2);
 
         replaced.get(60, TimeUnit.SECONDS);
+    }
+
+    @Test
+    @DisplayName("shares its questions with the watches of other partitions")
+    void manyWatches() throws Exception {
+        long start = System.nanoTime();
+        loop.execute(() -> IntStream.range(0, 1_000)
+                .forEach(i ->
+                        new LeaderWatch(view, FakeCluster.TOPIC, 0, tasks, SILENCE, SILENCE).start(1, 1, () -> {})));
+
+        nodes.awaitRequests("DescribeTopic@2", 8);
+
+        assertTrue(System.nanoTime() - start >= TimeUnit.MILLISECONDS.toNanos(800), "one question in 100 ms");
     }
 }
