@@ -3,6 +3,7 @@ package io.quorate.client;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -26,12 +27,21 @@ public interface PartitionWriter extends AutoCloseable {
 
     /**
      * As {@link #append}, but only if the first record gets this offset. Otherwise the future fails with
-     * OFFSET_CONFLICT, and {@link QuorateException#nextOffset()} says where the partition ends. The writer stays usable.
+     * OFFSET_CONFLICT, and {@link QuorateException#nextOffset()} says where the partition ends. All records
+     * before that offset are committed. The writer stays usable.
      *
      * <p>Later appends of this writer are sent when this one has its answer. If the leader's release does not know
      * conditions, the future fails with FEATURE_NOT_ENABLED.
      */
     CompletableFuture<AppendResult> appendAt(long expectedNextOffset, List<LogRecord> records);
+
+    /**
+     * As {@link #appendAt}, but waits for the answer, and returns a conflict as a value.
+     *
+     * @return empty if the partition ends at another offset: the records surely are not in the log
+     * @throws QuorateException for every other failure
+     */
+    Optional<AppendResult> tryAppendAt(long expectedNextOffset, List<LogRecord> records);
 
     /** See {@link Producer#close(Duration)}. */
     void close(Duration timeout);

@@ -11,6 +11,7 @@ import io.quorate.client.fake.FakeCluster;
 import io.quorate.client.fake.FakeCluster.Step;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.DisplayName;
@@ -119,5 +120,16 @@ class PartitionWriterTest extends ProducerFixture {
 
         assertEquals(
                 Kind.TOPIC_RECREATED, failure(writer.appendAt(0, records("a"))).kind());
+    }
+
+    @Test
+    @DisplayName("returns a conflict as a value if asked to, unless the records may still get into the log")
+    void conflictAsValue() {
+        PartitionWriter writer = writer();
+
+        assertEquals(0, writer.tryAppendAt(0, records("a")).orElseThrow().offset());
+        assertEquals(Optional.empty(), writer.tryAppendAt(0, records("b")));
+        cluster.script(new Step.Break());
+        assertThrows(QuorateException.class, () -> writer.tryAppendAt(5, records("ahead")));
     }
 }

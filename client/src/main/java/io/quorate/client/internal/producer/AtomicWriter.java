@@ -5,8 +5,12 @@ import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.AppendResult;
 import io.quorate.client.LogRecord;
 import io.quorate.client.PartitionWriter;
+import io.quorate.client.QuorateException;
+import io.quorate.client.QuorateException.Kind;
+import io.quorate.client.QuorateException.Outcome;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
@@ -33,6 +37,19 @@ public final class AtomicWriter implements PartitionWriter {
                     "expectedNextOffset is " + expectedNextOffset + "; an empty partition ends at 0");
         }
         return send(records, OptionalLong.of(expectedNextOffset));
+    }
+
+    @Override
+    public Optional<AppendResult> tryAppendAt(long expectedNextOffset, List<LogRecord> records) {
+        producer.loop().checkNotCurrent();
+        try {
+            return Optional.of(producer.loop().await(appendAt(expectedNextOffset, records)));
+        } catch (QuorateException e) {
+            if (e.kind() == Kind.OFFSET_CONFLICT && e.outcome() == Outcome.NOT_APPLIED) {
+                return Optional.empty();
+            }
+            throw e;
+        }
     }
 
     private CompletableFuture<AppendResult> send(List<LogRecord> records, OptionalLong expectedNextOffset) {

@@ -93,6 +93,10 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
         this.keyless = new KeylessRecords(scope, this::sender);
     }
 
+    ClientLoop loop() {
+        return loop;
+    }
+
     /** The memory that its records take now. */
     public long bufferedBytes() {
         return budget.used();
