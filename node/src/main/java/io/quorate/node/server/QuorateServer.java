@@ -11,6 +11,7 @@ import io.quorate.node.NodeRuntime;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.group.ReplicaObserver;
+import io.quorate.node.grouprpc.GroupGrpcService;
 import io.quorate.node.metrics.NodeMetrics;
 import io.quorate.node.peer.GrpcTransport;
 import io.quorate.node.peer.PeerCodec;
@@ -72,6 +73,7 @@ public final class QuorateServer implements AutoCloseable {
     private final CallGate clientGate = new CallGate(this::fail);
     private final CallGate peerGate = new CallGate(this::fail);
     private final LogGrpcService log;
+    private final GroupGrpcService groups;
     private final UnreadBudget unread;
     private final HealthReporter health;
     private final AtomicBoolean failed = new AtomicBoolean();
@@ -112,6 +114,7 @@ public final class QuorateServer implements AutoCloseable {
                 loop,
                 prng.split());
         this.log = new LogGrpcService(this::api, loop, decodeThread);
+        this.groups = new GroupGrpcService(this::api, loop);
         this.unread = new UnreadBudget(options.maxUnreadBytes(), loop);
         this.health = new HealthReporter(loop);
     }
@@ -225,7 +228,10 @@ public final class QuorateServer implements AutoCloseable {
 
     private void open(UnaryOperator<NodeRuntime.Seams> wrap) {
         List<BindableService> services = List.of(
-                log, new TopicGrpcService(this::api), new ClusterGrpcService(this::api, ServerVersion.current()));
+                log,
+                groups,
+                new TopicGrpcService(this::api),
+                new ClusterGrpcService(this::api, ServerVersion.current()));
         Listeners listeners = new Listeners(options, loop, transport, unread, clientGate, services);
         clientServer = listeners.openForClients(health);
         peerServer = listeners.openForPeers(peerGate);
@@ -380,6 +386,7 @@ public final class QuorateServer implements AutoCloseable {
             loop.execute(() -> {
                 health.close();
                 log.shutDown();
+                groups.shutDown();
             });
             stopClients();
             stopRuntime();
