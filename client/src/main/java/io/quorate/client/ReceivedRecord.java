@@ -8,7 +8,7 @@ import java.util.Optional;
  * A record that was read. Two records are equal only if they share the same arrays; the contents are not compared.
  *
  * @param generation      in which it was appended
- * @param timestampMillis the time that the producer gave it, in ms since 1970; -1 if it gave none
+ * @param timestampMillis the time that the producer gave it, in ms since 1970; 0 if it gave none
  * @param hasValue        false for a record without a value (a tombstone); {@code value} is empty then
  */
 public record ReceivedRecord(

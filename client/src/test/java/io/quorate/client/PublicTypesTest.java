@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @DisplayName("The public types")
 class PublicTypesTest {
     @ParameterizedTest
-    @ValueSource(classes = {ClientConfig.class, ProducerConfig.class, TopicOptions.class})
+    @ValueSource(classes = {ClientConfig.class, ProducerConfig.class, ReaderConfig.class, TopicOptions.class})
     @DisplayName("have a with method for every setting")
     void withMethods(Class<?> settings) {
         List<String> methods = Stream.of(settings.getMethods())

@@ -64,10 +64,11 @@ public final class ConsumerConfig {
 
     /**
      * Where a partition without a commit or checkpoint begins: at earliest (the default), latest or a time. A partition
-     * that is added while the consumer runs always begins at its first record.
+     * that is added while the consumer runs always begins at its first record. Offset 0 is as earliest, but reports
+     * trimmed records as a gap.
      */
     public ConsumerConfig withStart(Position start) {
-        if (start instanceof Position.Offset) {
+        if (start instanceof Position.Offset named && named.offset() != 0) {
             throw new IllegalArgumentException("each partition has its own offsets: use withCheckpoints or seek");
         }
         return with(copy -> copy.start = requireNonNull(start, "start"));

@@ -36,11 +36,12 @@ class ConsumerTest extends ConsumerFixture {
     private final List<Gap> gaps = new ArrayList<>();
 
     @Test
-    @DisplayName("reads an added partition from its first record, although it began at the end of the others")
+    @DisplayName("that begins at the end gets all that is appended after its opening, also to added partitions")
     void addedPartition() {
         append(0, 2);
         Consumer consumer = client.consumer(TOPIC, config.withStart(Position.latest()));
-        idleUntil(consumer, () -> !heard.isEmpty());
+        append(0, 1);
+        assertEquals("0@2", read(consumer, 1));
 
         cluster.addPartitions(1);
         append(2, 2);

@@ -22,6 +22,8 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -116,6 +118,23 @@ class GroupConsumerTest extends ConsumerFixture {
         coordinator.silent = false;
         assertEquals("0@2", read(member, 1));
         assertEquals(List.of("assigned [orders/0]"), heard);
+    }
+
+    @Test
+    @DisplayName("gets no lease from an answer that comes a whole session after its question")
+    void lateAnswer() throws Exception {
+        Duration session = Duration.ofMillis(200);
+        coordinator.silent = true;
+        CompletableFuture<GroupConsumer> joining =
+                CompletableFuture.supplyAsync(() -> join(config.withSessionTimeout(session)));
+        cluster.awaitRequests("hello", 1);
+        assertThrows(TimeoutException.class, () -> joining.get(session.toMillis(), TimeUnit.MILLISECONDS));
+
+        coordinator.assign(grant(0, 7));
+
+        GroupConsumer member = joining.get();
+        idleUntil(member, () -> !heard.isEmpty());
+        assertEquals(OptionalLong.empty(), member.fencingToken(FIRST));
     }
 
     @Test

@@ -39,7 +39,7 @@ final class ScriptedCoordinator {
     final Queue<StatusRuntimeException> commitRefusals = new ConcurrentLinkedQueue<>();
     volatile FakeCluster cluster;
     volatile int nodeId = 3;
-    /** Hellos and heartbeats get no answer. */
+    /** Hellos and heartbeats get no answer, until {@link #assign} sends one. */
     volatile boolean silent;
 
     private Assignment assignment = Assignment.newBuilder().setPending(true).build();
@@ -143,10 +143,11 @@ final class ScriptedCoordinator {
         @Override
         public void onNext(JoinRequest request) {
             synchronized (ScriptedCoordinator.this) {
-                if (served && !silent && request.hasHello()) {
+                if (served && request.hasHello()) {
                     hello = request.getHello();
                     hellos.add(hello);
                     member = this;
+                    cluster.note("hello");
                 }
                 if (member == this && !silent) {
                     acknowledged = request.getHeartbeat().getSequence();

@@ -39,7 +39,7 @@ public final class Claim {
     private long floor;
 
     /**
-     * @param committed the group's offset, or {@link #NONE}
+     * @param committed the offset to go on from, in a group that of the last commit; or {@link #NONE}
      * @param leased    whether the session of the member surely lasts
      */
     public Claim(TopicPartition partition, long groupId, long token, long committed, BooleanSupplier leased) {

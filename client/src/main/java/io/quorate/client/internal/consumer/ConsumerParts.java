@@ -3,6 +3,7 @@ package io.quorate.client.internal.consumer;
 
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.ReaderConfig;
+import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.net.ClientLoop;
@@ -41,6 +42,11 @@ public record ConsumerParts(
                 inbox,
                 new Demand(loop),
                 new LoopTasks(loop, bug -> inbox.fail(LoopTasks.exception("a consumer", bug, Outcome.UNKNOWN))));
+    }
+
+    /** Whether a process that is started later may skip more records than this one. */
+    boolean hasMovingStart() {
+        return config.start() instanceof Position.Latest || config.start() instanceof Position.Since;
     }
 
     public Cluster cluster() {

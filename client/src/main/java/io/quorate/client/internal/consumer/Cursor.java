@@ -48,7 +48,7 @@ final class Cursor {
 
     /** Begins a partition that has no commit or checkpoint. */
     void beginAnew(Position position) {
-        pins = !(parts.config().start() instanceof Position.Earliest);
+        pins = parts.hasMovingStart();
         moveTo(position);
     }
 

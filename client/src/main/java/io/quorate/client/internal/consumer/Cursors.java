@@ -121,11 +121,11 @@ final class Cursors {
         Optional<Checkpoint> stored = source.flatMap(checkpoints -> checkpoints.load(claim.partition()));
         Checkpoint earlier = known.get(claim.partition());
         // An empty store asks for all records again, unless the group's commit is the only trace of where to start.
-        boolean replays = source.isPresent() && parts.config().start() instanceof Position.Earliest;
+        boolean replays = source.isPresent() && !parts.hasMovingStart();
         if (stored.isPresent()) {
             resume(cursor, stored.get());
         } else if (replays) {
-            cursor.seek(Position.earliest());
+            cursor.seek(parts.config().start());
         } else if (claim.committedOffset() != Claim.NONE) {
             cursor.moveTo(Position.offset(claim.committedOffset()));
         } else if (earlier != null && earlier.groupId() < claim.groupId()) {

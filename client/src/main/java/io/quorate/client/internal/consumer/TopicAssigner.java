@@ -3,10 +3,14 @@ package io.quorate.client.internal.consumer;
 
 import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.Admin.TopicInfo;
+import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.TopicPartition;
+import io.quorate.client.internal.reader.ReadStart;
+import io.quorate.client.internal.route.ReadSource;
 import io.quorate.client.internal.route.TopicWatch;
 import io.quorate.v1.Partition;
 import io.quorate.v1.Topic;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +27,9 @@ public final class TopicAssigner implements Assigner, TopicWatch.Observer {
     /** By topic: the group id of its partition 0, which rises when the topic is created again. */
     private final Map<String, Long> firstGroupIds = new HashMap<>();
 
+    /** By group id: the ends of the logs, if the consumer begins there. Filled before the first claim. */
+    private final Map<Long, Long> starts = new HashMap<>();
+
     public TopicAssigner(ConsumerParts parts, List<TopicInfo> topics, Predicate<TopicPartition> wanted) {
         this.parts = parts;
         this.topics = topics;
@@ -31,12 +38,29 @@ public final class TopicAssigner implements Assigner, TopicWatch.Observer {
 
     @Override
     public CompletableFuture<Void> start() {
+        if (parts.config().start() instanceof Position.Latest) {
+            findEnds();
+        }
         return forEachTopic(topic -> {
             assign(
                     topic.name(),
                     topic.partitions().stream().map(PartitionInfo::groupId).toList());
             parts.cluster().watch(topic.name()).add(this);
         });
+    }
+
+    /** Waits for the answers, so that the application gets every record that it appends after opening the consumer. */
+    private void findEnds() {
+        List<CompletableFuture<ReadStart>> asked = new ArrayList<>();
+        ReadSource source = ReadSource.of(parts.following());
+        for (TopicInfo topic : topics) {
+            for (PartitionInfo info : topic.partitions()) {
+                if (wanted.test(new TopicPartition(topic.name(), info.partition()))) {
+                    asked.add(ReadStart.at(Position.latest(), parts.cluster(), topic.name(), info.partition(), source));
+                }
+            }
+        }
+        asked.stream().map(parts.loop()::await).forEach(end -> starts.put(end.groupId(), end.offset()));
     }
 
     @Override
@@ -58,7 +82,8 @@ public final class TopicAssigner implements Assigner, TopicWatch.Observer {
         for (int number = 0; number < groupIds.size(); number++) {
             TopicPartition partition = new TopicPartition(topic, number);
             if (wanted.test(partition) && !claims.containsKey(partition)) {
-                Claim claim = new Claim(partition, groupIds.get(number), 0, Claim.NONE, () -> true);
+                long start = starts.getOrDefault(groupIds.get(number), Claim.NONE);
+                Claim claim = new Claim(partition, groupIds.get(number), 0, start, () -> true);
                 claims.put(partition, claim);
                 parts.inbox().post(claim, Claim.State.OWNED);
             }
