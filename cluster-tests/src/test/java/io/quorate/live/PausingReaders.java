@@ -74,8 +74,13 @@ final class PausingReaders implements AutoCloseable {
             readers.add(reader);
             call.start(reader, new Metadata());
             call.request(1);
-            call.sendMessage(
-                    ReadRequest.newBuilder().setTopic(topic).setEarliest(true).build());
+            // Half of the readers take batches as stored. The node decodes or rewrites them for the others.
+            call.sendMessage(ReadRequest.newBuilder()
+                    .setMaxBatchVersion(i % 2 == 0 ? 2 : 1)
+                    .setPlain(i % 4 == 1)
+                    .setTopic(topic)
+                    .setEarliest(true)
+                    .build());
             call.halfClose();
         }
     }

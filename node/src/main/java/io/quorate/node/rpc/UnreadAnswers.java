@@ -3,6 +3,7 @@ package io.quorate.node.rpc;
 
 import com.google.protobuf.DescriptorProtos.MethodOptions.IdempotencyLevel;
 import com.google.protobuf.MessageLite;
+import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -18,6 +19,7 @@ import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.quorate.node.api.Refusal;
 import io.quorate.v1.LogServiceGrpc;
 import java.util.Optional;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,11 +41,16 @@ public final class UnreadAnswers implements ServerInterceptor {
     private static final int ROUNDING_DIVISOR = 8;
 
     private final UnreadBudget budget;
-    private final NetworkThread network;
+    private final Function<Attributes, Optional<ClientStream>> streams;
 
     public UnreadAnswers(UnreadBudget budget, NetworkThread network) {
+        this(budget, call -> ClientStream.ofNewCall(call, network));
+    }
+
+    /** @param streams finds the HTTP/2 stream of a call that is starting, if it has one */
+    public UnreadAnswers(UnreadBudget budget, Function<Attributes, Optional<ClientStream>> streams) {
         this.budget = budget;
-        this.network = network;
+        this.streams = streams;
     }
 
     /** The account of the current call. */
@@ -67,8 +74,7 @@ public final class UnreadAnswers implements ServerInterceptor {
             ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
         // With this threshold, "ready" means that the client has read everything.
         call.setOnReadyThreshold(1);
-        AccountedCall<Q, P> accounted =
-                new AccountedCall<>(call, ClientStream.ofNewCall(call.getAttributes(), network));
+        AccountedCall<Q, P> accounted = new AccountedCall<>(call, streams.apply(call.getAttributes()));
         Context context = Context.current().withValue(ACCOUNT, accounted.account);
         return new AccountedListener<>(Contexts.interceptCall(context, accounted, headers, next), accounted.account);
     }

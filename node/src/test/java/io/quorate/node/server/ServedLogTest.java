@@ -249,7 +249,7 @@ class ServedLogTest {
     void anyNode() {
         for (int node = 1; node <= 3; node++) {
             var stub = LogServiceGrpc.newBlockingStub(cluster.channel(node));
-            long offset = node - 1;
+            long offset = node - 1L;
             AppendRequest.Builder append = log.plain("at " + node).toBuilder().setExpectedNextOffset(offset);
             append.getRecordsBuilder().setProducerId(7).setBaseSequence(offset);
 

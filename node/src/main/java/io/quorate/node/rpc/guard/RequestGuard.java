@@ -166,10 +166,6 @@ public final class RequestGuard {
                 RequestParser parser = new RequestParser(maxParts);
                 InputStream bytes = stream instanceof KnownLength ? stream : inflation.inflate(stream, wireBytes);
                 Message request = parser.parse((Message) requireNonNull(type.getMessagePrototype()), bytes);
-                if (singleRequest) {
-                    // gRPC keeps the request until the client closes its side.
-                    upload.addParsed(parser.heapBytes());
-                }
                 service.onMessage(type.getMessageClass().cast(request));
             } catch (InvalidRequestException invalid) {
                 refuse(invalid.refusal(), Optional.empty());

@@ -18,9 +18,6 @@ import java.io.InputStream;
  * its {@code bytes} fields share that copy.
  */
 final class RequestParser {
-    /** The usual size of a parsed message without its contents. */
-    private static final int PART_BYTES = 64;
-
     private static final int ITEM_TAG =
             MultiAppendRequest.ITEMS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
@@ -29,7 +26,6 @@ final class RequestParser {
 
     private final int maxParts;
     private final MessageParts counted;
-    private long bytes;
 
     RequestParser(int maxParts) {
         this.maxParts = maxParts;
@@ -47,11 +43,6 @@ final class RequestParser {
                     "request",
                     "not a valid " + prototype.getDescriptorForType().getFullName() + ": " + malformed.getMessage());
         }
-    }
-
-    /** The estimated memory of the parsed request. */
-    long heapBytes() {
-        return bytes + ((long) counted.parts() + counted.unknownFields()) * PART_BYTES;
     }
 
     /**
@@ -77,7 +68,6 @@ final class RequestParser {
     }
 
     private Message parseArray(Message prototype, byte[] array) throws IOException, InvalidRequestException {
-        bytes += array.length;
         counted.scan(array, prototype.getDescriptorForType());
         if (counted.parts() > maxParts) {
             throw new InvalidRequestException(

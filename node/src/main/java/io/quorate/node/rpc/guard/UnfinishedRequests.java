@@ -12,7 +12,8 @@ import java.util.function.Consumer;
 
 /**
  * Limits the memory of requests that have not arrived completely. gRPC keeps the start of a message until the rest comes,
- * which may be never, and flow control does not count those bytes.
+ * which may be never, and flow control does not count those bytes. It also keeps the whole request of a unary call, unparsed,
+ * until the client closes its side.
  *
  * <p>Above the limit, the calls that have been silent for the longest time are ended. So stalled clients cannot keep
  * others out. Event loop only.
@@ -20,9 +21,6 @@ import java.util.function.Consumer;
 final class UnfinishedRequests extends ServerStreamTracer.Factory {
     private static final Context.Key<Upload> UPLOAD = Context.key("upload");
     private static final long RETRY_MILLIS = 1_000;
-
-    /** A parsed request counts this many times, because it takes from the heap, which the logs' tails need. */
-    private static final int HEAP_FACTOR = 4;
 
     private final long limitBytes;
 
@@ -69,11 +67,6 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
         /** @param end ends the call and frees its bytes */
         void whenEvicted(Consumer<Refusal> end) {
             this.end = end;
-        }
-
-        /** Counts at most half of the limit, so that one honest request of the largest size ends no other. */
-        void addParsed(long heapBytes) {
-            add(Math.min(HEAP_FACTOR * heapBytes, limitBytes / 2));
         }
 
         private void add(long bytes) {

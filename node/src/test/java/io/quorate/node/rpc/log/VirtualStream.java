@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.rpc.log;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import io.quorate.node.rpc.UnreadAnswers;
+import io.quorate.node.rpc.UnreadBudget;
+import io.quorate.node.testing.TimedLoop;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** A client's stream to the log service, without sockets and on virtual time. */
+final class VirtualStream<Q, P> extends ServerCall<Q, P> {
+    /** The service and its fake node. */
+    static final class Port {
+        final TimedLoop loop = new TimedLoop();
+        final FakeNodeApi node = new FakeNodeApi();
+        final UnreadBudget unread = new UnreadBudget(4 << 20, loop);
+        final LogGrpcService service = new LogGrpcService(() -> node, loop, loop);
+
+        Port() {
+            node.givesSigns = true;
+        }
+
+        void passSigns(int count) {
+            loop.pass(Duration.ofSeconds(2).multipliedBy(count));
+        }
+    }
+
+    final List<P> responses = new ArrayList<>();
+
+    /** Null while the stream is open. */
+    Status status;
+
+    private final Port port;
+    private final MethodDescriptor<Q, P> method;
+    private final ServerCall.Listener<Q> listener;
+    private int requested;
+    private boolean paused;
+    private boolean allRead = true;
+
+    @SuppressWarnings("unchecked") // The handler belongs to this method.
+    VirtualStream(Port port, MethodDescriptor<Q, P> method) {
+        this.port = port;
+        this.method = method;
+        var handler = (ServerCallHandler<Q, P>)
+                port.service.bindService().getMethod(method.getFullMethodName()).getServerCallHandler();
+        this.listener =
+                new UnreadAnswers(port.unread, call -> Optional.empty()).interceptCall(this, new Metadata(), handler);
+        port.loop.runAll();
+    }
+
+    boolean takesRequest() {
+        return requested > 0;
+    }
+
+    void send(Q request) {
+        assertTrue(takesRequest(), "the service does not take another request");
+        requested--;
+        listener.onMessage(request);
+        port.loop.runAll();
+    }
+
+    void halfClose() {
+        listener.onHalfClose();
+        port.loop.runAll();
+    }
+
+    void cancel() {
+        listener.onCancel();
+        port.loop.runAll();
+    }
+
+    /** A paused client reads no responses. */
+    void setPaused(boolean paused) {
+        this.paused = paused;
+        read();
+        port.loop.runAll();
+    }
+
+    private void read() {
+        if (!paused && !allRead) {
+            allRead = true;
+            listener.onReady();
+        }
+    }
+
+    @Override
+    public void request(int messages) {
+        requested += messages;
+    }
+
+    @Override
+    public void sendHeaders(Metadata headers) {}
+
+    @Override
+    public void sendMessage(P response) {
+        responses.add(response);
+        allRead = false;
+        port.loop.execute(this::read);
+    }
+
+    @Override
+    public boolean isReady() {
+        return allRead;
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+        this.status = status;
+        port.loop.execute(() -> listener.onComplete());
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return false;
+    }
+
+    @Override
+    public MethodDescriptor<Q, P> getMethodDescriptor() {
+        return method;
+    }
+}
