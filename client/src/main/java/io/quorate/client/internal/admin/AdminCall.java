@@ -144,7 +144,7 @@ final class AdminCall<Q, R> implements NodeConnection.Answer<R> {
         node.unary(
                 tasks,
                 ClusterServiceGrpc.getDescribeClusterMethod(),
-                DescribeClusterRequest.getDefaultInstance(),
+                DescribeClusterRequest.newBuilder().setLocal(true).build(),
                 timeout,
                 new NodeConnection.Answer<DescribeClusterResponse>() {
                     @Override

@@ -65,7 +65,7 @@ final class NodeSurvey {
         node.unary(
                 tasks,
                 ClusterServiceGrpc.getDescribeClusterMethod(),
-                DescribeClusterRequest.getDefaultInstance(),
+                DescribeClusterRequest.newBuilder().setLocal(true).build(),
                 timeout,
                 new NodeConnection.Answer<DescribeClusterResponse>() {
                     @Override

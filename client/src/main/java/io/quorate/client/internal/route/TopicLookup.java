@@ -169,7 +169,7 @@ final class TopicLookup {
             node.unary(
                     tasks,
                     ClusterServiceGrpc.getDescribeClusterMethod(),
-                    DescribeClusterRequest.getDefaultInstance(),
+                    DescribeClusterRequest.newBuilder().setLocal(true).build(),
                     CALL_TIMEOUT_NANOS,
                     new NodeConnection.Answer<DescribeClusterResponse>() {
                         @Override
