@@ -15,6 +15,8 @@ import io.quorate.client.QuorateException.Kind;
 import io.quorate.client.ReadConsistency;
 import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;
+import io.quorate.client.ReceivedRecord;
+import io.quorate.client.TopicReader;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestNode;
 import java.time.Duration;
@@ -72,11 +74,15 @@ class WritersLiveTest {
                 assertThrows(CompletionException.class, future::join).getCause();
     }
 
-    private static List<String> values(String topic, int partition) {
-        List<String> values = new ArrayList<>();
-        try (Reader reader = cluster.client().reader(topic, partition, ReaderConfig.fromStart())) {
+    /** The values in each partition that has any. */
+    private static Map<Integer, List<String>> values(String topic) {
+        Map<Integer, List<String>> values = new TreeMap<>();
+        try (TopicReader reader = cluster.client().reader(topic, ReaderConfig.fromStart())) {
             while (!reader.isFinished()) {
-                reader.poll(Duration.ofSeconds(30)).forEach(record -> values.add(new String(record.value(), UTF_8)));
+                for (ReceivedRecord record : reader.poll(Duration.ofSeconds(30))) {
+                    values.computeIfAbsent(record.partition(), any -> new ArrayList<>())
+                            .add(new String(record.value(), UTF_8));
+                }
             }
         }
         return values;
@@ -114,7 +120,7 @@ class WritersLiveTest {
         assertEquals(
                 OptionalLong.of(2),
                 failure(former.appendAt(4, records("fenced"))).epoch());
-        assertEquals(List.of("a", "b", "c", "d"), values("ledger", 0));
+        assertEquals(List.of("a", "b", "c", "d"), values("ledger").get(0));
     }
 
     @Test
@@ -142,6 +148,6 @@ class WritersLiveTest {
             assertEquals(log.size(), result.offset());
             log.add(values.get(i));
         }
-        expected.forEach((partition, log) -> assertEquals(log, values("wide", partition)));
+        assertEquals(expected, values("wide"));
     }
 }
