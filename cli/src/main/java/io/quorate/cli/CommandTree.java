@@ -19,6 +19,7 @@ import io.quorate.cli.data.TailVerb;
 import io.quorate.cli.dev.DevVerb;
 import io.quorate.cli.events.EventsVerb;
 import io.quorate.cli.explain.ExplainVerb;
+import io.quorate.cli.group.GroupVerb;
 import io.quorate.cli.log.LogVerb;
 import io.quorate.cli.nodes.NodeVerb;
 import io.quorate.cli.nodes.RebalanceVerb;
@@ -27,6 +28,7 @@ import io.quorate.cli.output.Terminal.ReaderGoneException;
 import io.quorate.cli.server.ServerVerb;
 import io.quorate.cli.topic.TopicVerb;
 import io.quorate.client.QuorateException;
+import io.quorate.node.api.GroupApi;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -103,6 +105,7 @@ final class CommandTree {
         verbs.put("tail", TailVerb::new);
         verbs.put("bench", BenchVerb::create);
         verbs.put("topic", TopicVerb::create);
+        verbs.put("group", GroupVerb::create);
         verbs.put("cluster", ClusterVerb::create);
         verbs.put("node", NodeVerb::create);
         verbs.put("rebalance", RebalanceVerb::new);
@@ -147,7 +150,8 @@ final class CommandTree {
                     ExitCode.USAGE);
         }
         try {
-            int exitCode = root.execute(arguments.toArray(String[]::new));
+            int exitCode =
+                    root.execute(arguments.stream().map(CommandTree::escaped).toArray(String[]::new));
             byte[] text = usage.toString().getBytes(StandardCharsets.UTF_8);
             terminal.write(text, 0, text.length);
             terminal.flush();
@@ -157,6 +161,11 @@ final class CommandTree {
         } catch (UncheckedIOException e) {
             return print("IO", describe(requireNonNull(e.getCause())), "", ExitCode.FAILED);
         }
+    }
+
+    /** Keeps picocli from taking the name of the internal topic for a file of arguments. */
+    private static String escaped(String argument) {
+        return (argument + "/").startsWith(GroupApi.TOPIC + "/") ? "@" + argument : argument;
     }
 
     /** Whether an argument has bytes that are invalid in the encoding of the locale: Java replaces them by U+FFFD. */

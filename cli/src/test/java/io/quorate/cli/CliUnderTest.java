@@ -54,7 +54,8 @@ final class CliUnderTest {
         return run(gone, arguments);
     }
 
-    private Ran run(OutputStream out, String... arguments) {
+    /** Runs a command that writes to this stream. */
+    Ran run(OutputStream out, String... arguments) {
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         Terminal terminal = new Terminal(
                 new ByteArrayInputStream(input),

@@ -6,17 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
 import io.quorate.cli.base.LoopbackPorts;
-import io.quorate.node.config.NodeConfigLoader;
 import io.quorate.node.server.QuorateServer;
-import io.quorate.node.server.ServerOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -34,20 +30,7 @@ class VerbsOnOneNodeTest {
 
     @BeforeAll
     static void startNode() throws InterruptedException {
-        List<Integer> ports = LoopbackPorts.check(List.of(0, 0));
-        server = QuorateServer.start(ServerOptions.of(
-                NodeConfigLoader.load(
-                        Optional.empty(),
-                        Map.of(),
-                        List.of(
-                                "cluster.id=verbs",
-                                "cluster.nodes=1@127.0.0.1:" + ports.get(0),
-                                "node.id=1",
-                                "client.listen=127.0.0.1:" + ports.get(1),
-                                "data.dir=" + directory.resolve("node-1"),
-                                "log.zero_ahead_bytes=64KiB")),
-                failure -> {}));
-        assertTrue(server.awaitReady(Duration.ofMinutes(2)));
+        server = OneNode.start(directory);
     }
 
     @AfterAll

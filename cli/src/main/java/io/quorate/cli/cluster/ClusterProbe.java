@@ -8,10 +8,14 @@ import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.NodeChannel;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.ClusterServiceGrpc.ClusterServiceStub;
+import io.quorate.v1.ConsumerGroup;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
+import io.quorate.v1.ListGroupsRequest;
+import io.quorate.v1.ListGroupsResponse;
 import io.quorate.v1.Node;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,6 +65,19 @@ public final class ClusterProbe implements AutoCloseable {
         this.<ListEventsResponse>askEach(addresses, patience, (stub, result) -> stub.listEvents(request, result))
                 .forEach(answer -> answers.put(answer.getNodeId(), answer));
         return answers;
+    }
+
+    /** The names of the consumer groups, from the first node that answers; none if no node does. */
+    public List<String> groups(Collection<String> addresses, Duration patience) {
+        List<ListGroupsResponse> answers =
+                askEach(addresses, patience, (stub, result) -> GroupServiceGrpc.newStub(stub.getChannel())
+                        .withDeadline(stub.getCallOptions().getDeadline())
+                        .listGroups(ListGroupsRequest.getDefaultInstance(), result));
+        return answers.stream()
+                .limit(1)
+                .flatMap(answer -> answer.getGroupsList().stream())
+                .map(ConsumerGroup::getName)
+                .toList();
     }
 
     private <T> List<T> askEach(

@@ -171,6 +171,12 @@ public record ClusterSnapshot(
         return new Merge(answers).snapshot();
     }
 
+    /** The topics of users, and the internal ones, whose partitions need leaders and replicas too. */
+    public static List<Topic> topicsIn(DescribeClusterResponse answer) {
+        return Stream.concat(answer.getTopicsList().stream(), answer.getInternalTopicsList().stream())
+                .toList();
+    }
+
     private static DiskView disk(Disk disk) {
         return new DiskView(
                 disk.getPendingMs(),
@@ -366,7 +372,7 @@ public record ClusterSnapshot(
             Map<String, Map<Integer, Partition>> known = new TreeMap<>();
             Map<Long, Claim> claims = new TreeMap<>();
             for (DescribeClusterResponse answer : answers) {
-                for (Topic topic : answer.getTopicsList()) {
+                for (Topic topic : topicsIn(answer)) {
                     Map<Integer, Partition> ofTopic = known.computeIfAbsent(topic.getName(), name -> new TreeMap<>());
                     for (Partition partition : topic.getPartitionsList()) {
                         ofTopic.putIfAbsent(partition.getPartition(), partition);

@@ -8,6 +8,7 @@ import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.cli.cluster.ClusterSnapshot;
 import io.quorate.cli.cluster.ClusterSnapshot.GroupView;
+import io.quorate.node.api.GroupApi;
 import io.quorate.v1.DescribeClusterResponse;
 import java.time.Duration;
 import java.util.Collection;
@@ -19,7 +20,10 @@ import picocli.CommandLine.Parameters;
  * Prints the names in the cluster that begin with the typed text. Completion scripts run this verb when the user
  * presses Tab. It prints no errors, and ends at once if no node is listening.
  */
-@Command(name = "names", hidden = true, header = "Print the topics, partitions or nodes that begin with a text.")
+@Command(
+        name = "names",
+        hidden = true,
+        header = "Print the topics, partitions, nodes or groups that begin with a text.")
 public final class NamesVerb extends ClientVerb {
     /** The time limit if nodes hang. On a busy machine even the first call of a JVM takes more than a second. */
     private static final Duration PATIENCE = Duration.ofSeconds(3);
@@ -27,7 +31,8 @@ public final class NamesVerb extends ClientVerb {
     enum Kind {
         TOPIC,
         PARTITION,
-        NODE
+        NODE,
+        GROUP
     }
 
     @SuppressWarnings("NullAway.Init") // picocli requires a value
@@ -45,19 +50,21 @@ public final class NamesVerb extends ClientVerb {
     @Override
     public Integer call() {
         try (ClusterProbe probe = new ClusterProbe()) {
-            // One answer contains all names.
-            Collection<DescribeClusterResponse> answers =
-                    probe.ask(bootstrap().addresses(), PATIENCE).values();
-            if (!answers.isEmpty()) {
-                names(ClusterSnapshot.of(answers))
-                        .filter(name -> name.startsWith(typed))
-                        .distinct()
-                        .forEach(terminal()::println);
-            }
+            names(probe).filter(name -> name.startsWith(typed)).distinct().forEach(terminal()::println);
         } catch (CliException e) {
             // The value of --bootstrap is not an address, perhaps not yet: the user is still typing.
         }
         return ExitCode.OK;
+    }
+
+    private Stream<String> names(ClusterProbe probe) {
+        if (kind == Kind.GROUP) {
+            return probe.groups(bootstrap().addresses(), PATIENCE).stream();
+        }
+        // One answer contains all names.
+        Collection<DescribeClusterResponse> answers =
+                probe.ask(bootstrap().addresses(), PATIENCE).values();
+        return answers.isEmpty() ? Stream.empty() : names(ClusterSnapshot.of(answers));
     }
 
     private Stream<String> names(ClusterSnapshot cluster) {
@@ -66,6 +73,8 @@ public final class NamesVerb extends ClientVerb {
             return cluster.nodes().stream().map(node -> before + node.id());
         }
         boolean numbers = kind == Kind.PARTITION && typed.contains("/");
-        return cluster.partitions().stream().map(numbers ? GroupView::name : GroupView::topic);
+        return cluster.partitions().stream()
+                .filter(partition -> !typed.isEmpty() || !partition.topic().equals(GroupApi.TOPIC))
+                .map(numbers ? GroupView::name : GroupView::topic);
     }
 }

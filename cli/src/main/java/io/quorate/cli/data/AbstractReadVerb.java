@@ -14,6 +14,7 @@ import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.ReceivedRecord;
 import io.quorate.client.TopicReader;
+import io.quorate.client.consumer.ConsumerConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,6 +72,13 @@ abstract class AbstractReadVerb extends ClientVerb {
                             + " a leader.")
     private boolean mayLag;
 
+    @Option(
+            names = {"-g", "--group"},
+            paramLabel = "GROUP",
+            description = "Read as a member of this consumer group: go on at its offsets, share the partitions with its"
+                    + " other members, and commit the printed records.")
+    private @Nullable String group;
+
     AbstractReadVerb(CliContext context) {
         super(context);
     }
@@ -87,6 +95,10 @@ abstract class AbstractReadVerb extends ClientVerb {
         KeySeparator separator = keySeparator == null ? null : new KeySeparator(keySeparator);
         RecordPrinter printer = new RecordPrinter(terminal(), where.topic(), format, separator);
         ReplicaChoice choice = ReplicaChoice.parse(replica, mayLag);
+        if (group != null) {
+            readInGroup(group, where, from, follow, choice, printer);
+            return ExitCode.OK;
+        }
         AtomicLong left = new AtomicLong(limit == 0 ? Long.MAX_VALUE : limit);
         try (QuorateClient client = connect()) {
             List<Integer> partitions = partitions(client, where, from);
@@ -100,6 +112,37 @@ abstract class AbstractReadVerb extends ClientVerb {
             }
         }
         return ExitCode.OK;
+    }
+
+    /** Whether the user has said where to begin. */
+    abstract boolean namesStart();
+
+    private void readInGroup(
+            String name,
+            PartitionTarget where,
+            Position from,
+            boolean follow,
+            ReplicaChoice choice,
+            RecordPrinter printer) {
+        if (where.partition().isPresent() || from instanceof Position.Offset) {
+            throw CliException.usage(
+                    "with --group, the group decides the partitions and their offsets",
+                    "name only the topic; quorate group reset moves the offsets");
+        }
+        try (QuorateClient client = connect()) {
+            choice.node().ifPresent(node -> checkReplica(client, where, node));
+            if (namesStart()
+                    && client.groups().offsets(name, where.topic()).stream()
+                            .anyMatch(at -> at.commit().isPresent())) {
+                terminal()
+                        .error(terminal()
+                                .withCommands("group " + name
+                                        + " goes on at its offsets, and --from applies only to partitions without one;"
+                                        + " quorate group reset moves them"));
+            }
+            new GroupReader(terminal(), printer, limit, follow, timeout())
+                    .read(client, name, where.topic(), choice.applyTo(ConsumerConfig.DEFAULT.withStart(from)));
+        }
     }
 
     /** Refuses a node without a replica of the topic: the client library would silently read from another one. */

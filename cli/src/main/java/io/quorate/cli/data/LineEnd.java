@@ -16,8 +16,7 @@ final class LineEnd {
     private LineEnd() {}
 
     static LogRecord none(LogRecord line) {
-        return new LogRecord(
-                line.key(), line.value(), List.of(new LogRecord.Header(HEADER, NONE)), line.timestampMillis());
+        return line.withHeader(HEADER, NONE);
     }
 
     static boolean isNone(List<LogRecord.Header> headers) {

@@ -3,6 +3,7 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.base.CliException;
 import io.quorate.client.QuorateClient;
+import io.quorate.node.api.GroupApi;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
@@ -14,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * {@code orders/3@1200}.
  */
 public record PartitionTarget(String topic, OptionalInt partition, OptionalLong offset) {
-    private static final Pattern FORM = Pattern.compile("([^/@]+)(?:/([0-9]{1,9}))?(?:@([0-9]{1,18}))?");
+    private static final Pattern FORM =
+            Pattern.compile("(" + GroupApi.TOPIC + "|[^/@]+)(?:/([0-9]{1,9}))?(?:@([0-9]{1,18}))?");
 
     /** @throws CliException if the text does not have this form; the cluster checks whether the topic exists */
     public static PartitionTarget parse(String text) {

@@ -47,4 +47,9 @@ public final class ReadVerb extends AbstractReadVerb {
         start.remark().ifPresent(terminal()::error);
         return read(where, start.position(), follow);
     }
+
+    @Override
+    boolean namesStart() {
+        return from != null;
+    }
 }

@@ -9,7 +9,6 @@ import io.quorate.client.ReceivedRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,9 +21,6 @@ final class RecordPrinter {
         RAW,
         JSON
     }
-
-    /** Raw output cannot tell a null value from an empty one; JSON can. */
-    private static final byte[] NO_VALUE = {};
 
     private final Terminal terminal;
     private final String topic;
@@ -48,8 +44,7 @@ final class RecordPrinter {
         if (owesNewline) {
             terminal.write('\n');
         }
-        byte[] value = Objects.requireNonNullElse(record.value(), NO_VALUE);
-        byte[] line = keySeparator == null ? value : keySeparator.join(record.key(), value);
+        byte[] line = keySeparator == null ? record.value() : keySeparator.join(record.key(), record.value());
         terminal.write(line, 0, line.length);
         owesNewline = LineEnd.isNone(record.headers());
         if (!owesNewline) {
@@ -65,7 +60,7 @@ final class RecordPrinter {
                 "generation", record.generation(),
                 "timestampMs", record.timestampMillis());
         record.key().ifPresent(key -> TextBytes.put(object, "key", key));
-        TextBytes.put(object, "value", record.value());
+        TextBytes.put(object, "value", record.hasValue() ? record.value() : null);
         if (!record.headers().isEmpty()) {
             List<Object> headers = new ArrayList<>();
             for (LogRecord.Header header : record.headers()) {

@@ -4,6 +4,7 @@ package io.quorate.cli.data;
 import io.quorate.cli.base.CliException;
 import io.quorate.client.ReadConsistency;
 import io.quorate.client.ReaderConfig;
+import io.quorate.client.consumer.ConsumerConfig;
 import java.util.OptionalInt;
 
 /** The replica that a read asks, as users write it: {@code leader}, {@code any}, or the id of a node. */
@@ -41,5 +42,10 @@ record ReplicaChoice(ReadConsistency consistency, OptionalInt node) {
     ReaderConfig applyTo(ReaderConfig config) {
         ReaderConfig chosen = config.with(consistency);
         return node.isPresent() ? chosen.preferring(node.getAsInt()) : chosen;
+    }
+
+    ConsumerConfig applyTo(ConsumerConfig config) {
+        ConsumerConfig chosen = config.withConsistency(consistency);
+        return node.isPresent() ? chosen.withPreferredNode(node.getAsInt()) : chosen;
     }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param position to read from
  * @param remark   how the text was understood, if it could have another meaning
  */
-record StartingPoint(Position position, Optional<String> remark) {
+public record StartingPoint(Position position, Optional<String> remark) {
     private static final int DIGITS_OF_EPOCH_SECONDS = 10;
     private static final int DIGITS_OF_EPOCH_MILLIS = 13;
     private static final Instant LATEST_PLAUSIBLE_TIME = Instant.parse("2100-01-01T00:00:00Z");
@@ -44,10 +44,11 @@ record StartingPoint(Position position, Optional<String> remark) {
         if (ofArgument.isPresent()) {
             throw CliException.usage("both the argument and --from name where to begin", "name it once");
         }
-        return parse(from, now, zone);
+        return parse("--from", from, now, zone);
     }
 
-    private static StartingPoint parse(String text, Instant now, ZoneId zone) {
+    /** @param option the name of the option whose value this is, for messages */
+    public static StartingPoint parse(String option, String text, Instant now, ZoneId zone) {
         String plain = text.strip().toLowerCase(Locale.ROOT);
         if (plain.matches("[0-9]{1,18}")) {
             return new StartingPoint(Position.offset(Long.parseLong(plain)), remarkOnNumber(plain, zone));
@@ -55,17 +56,17 @@ record StartingPoint(Position position, Optional<String> remark) {
         return switch (plain) {
             case "start", "beginning", "earliest" -> new StartingPoint(Position.earliest());
             case "end", "latest" -> new StartingPoint(Position.latest());
-            default -> time(text, now, zone);
+            default -> time(option, text, now, zone);
         };
     }
 
-    private static StartingPoint time(String text, Instant now, ZoneId zone) {
+    private static StartingPoint time(String option, String text, Instant now, ZoneId zone) {
         Moment moment;
         try {
             moment = Moment.parse(text, now, zone);
         } catch (IllegalArgumentException e) {
             throw CliException.usage(
-                    "--from \"" + text + "\" " + e.getMessage(),
+                    option + " \"" + text + "\" " + e.getMessage(),
                     "write start, end, an offset from 0, or a time: " + Moment.EXAMPLES);
         }
         try {
@@ -75,7 +76,7 @@ record StartingPoint(Position position, Optional<String> remark) {
                             ? Optional.of("from " + Moment.show(moment.instant(), zone))
                             : Optional.empty());
         } catch (IllegalArgumentException tooLongAgo) {
-            throw CliException.usage("--from " + text + ": " + tooLongAgo.getMessage(), "write start");
+            throw CliException.usage(option + " " + text + ": " + tooLongAgo.getMessage(), "write start");
         }
     }
 

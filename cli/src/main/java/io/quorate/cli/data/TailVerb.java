@@ -25,4 +25,9 @@ public final class TailVerb extends AbstractReadVerb {
         }
         return read(where, Position.latest(), true);
     }
+
+    @Override
+    boolean namesStart() {
+        return false;
+    }
 }

@@ -3,6 +3,7 @@ package io.quorate.cli.explain;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.cli.base.Durations;
 import io.quorate.cli.cluster.ClusterSnapshot;
 import io.quorate.cli.events.EventPrinter.Located;
 import io.quorate.cli.events.EventText;
@@ -52,7 +53,7 @@ final class Evidence {
     /** A topic. If nodes know several of this name, the one that was created last. */
     Optional<Topic> topic(String name) {
         return answers.values().stream()
-                .flatMap(answer -> answer.getTopicsList().stream())
+                .flatMap(answer -> ClusterSnapshot.topicsIn(answer).stream())
                 .filter(topic -> topic.getName().equals(name) && topic.getPartitionsCount() > 0)
                 .max(Comparator.comparingLong(
                                 (Topic topic) -> topic.getPartitions(0).getGroupId())
@@ -90,21 +91,10 @@ final class Evidence {
 
     /** Describes an event, for example "12 s ago node 1 lost the connection with node 2". */
     String describe(Located located) {
-        return age(ageMillis(located)) + " ago node " + located.nodeId() + " " + EventText.sentence(located.event())
+        return Durations.age(ageMillis(located)) + " ago node " + located.nodeId() + " "
+                + EventText.sentence(located.event())
                 + (located.event().getGeneration() == 0
                         ? ""
                         : " (generation " + located.event().getGeneration() + ")");
-    }
-
-    /** Formats an age, for example "340 ms", "12 s", "5 min" or "3 h". */
-    static String age(long millis) {
-        if (millis < 1_000) {
-            return millis + " ms";
-        }
-        long seconds = millis / 1_000;
-        if (seconds < 120) {
-            return seconds + " s";
-        }
-        return seconds < 7_200 ? seconds / 60 + " min" : seconds / 3_600 + " h";
     }
 }

@@ -2,12 +2,14 @@
 package io.quorate.cli.explain;
 
 import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TextOutput;
+import io.quorate.client.QuorateClient;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
@@ -16,16 +18,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
         name = "explain",
-        header = "Explain why a topic is not served, or which replica lags behind.",
+        header = "Explain why a topic is not served, a replica lags, or a group makes no progress.",
         description = {
             "Asks every node for its view and its recent events. Prints each problem with its evidence and its remedy.",
-            "Exit code 0 if there is no problem, 3 if there is one, 4 if there is no such topic, 6 if no node answers."
+            "Exit code 0 if there is no problem, 3 if there is one, 4 if there is no such topic or group, 6 if no node answers."
         })
 public final class ExplainVerb extends ClientVerb {
     /** A running node sends its events in milliseconds. */
@@ -33,9 +37,14 @@ public final class ExplainVerb extends ClientVerb {
 
     private static final int RECENT_EVENTS = 1_000;
 
-    @SuppressWarnings("NullAway.Init") // picocli requires a value
-    @Parameters(paramLabel = "TOPIC[/PARTITION]", description = "The topic or partition to explain.")
-    private String target;
+    @Parameters(arity = "0..1", paramLabel = "TOPIC[/PARTITION]", description = "The topic or partition to explain.")
+    private @Nullable String target;
+
+    @Option(
+            names = {"-g", "--group"},
+            paramLabel = "GROUP",
+            description = "The consumer group to explain, instead of a topic.")
+    private @Nullable String group;
 
     @Mixin
     private final TextOutput output = new TextOutput();
@@ -46,10 +55,24 @@ public final class ExplainVerb extends ClientVerb {
 
     @Override
     public Integer call() {
-        PartitionTarget wanted = PartitionTarget.parseWithoutOffset(target);
-        List<Explanation> explanations = TopicDiagnosis.of(evidence(), wanted.topic(), wanted.partition());
+        if (target != null && group == null) {
+            PartitionTarget wanted = PartitionTarget.parseWithoutOffset(target);
+            return report("topic", wanted.topic(), TopicDiagnosis.of(evidence(), wanted.topic(), wanted.partition()));
+        }
+        if (group != null && target == null) {
+            Evidence evidence = evidence();
+            try (QuorateClient client = connect()) {
+                return report("group", group, new GroupInquiry(client, evidence, group).explain());
+            }
+        }
+        throw CliException.usage(
+                "name either a topic or a group",
+                "for example quorate explain orders, or quorate explain --group billing");
+    }
+
+    private int report(String kind, String name, List<Explanation> explanations) {
         if (output.isJson()) {
-            terminal().println(Json.write(json(wanted, explanations)));
+            terminal().println(Json.write(Json.object(kind, name, "explanations", json(explanations))));
         } else {
             explanations.forEach(this::print);
         }
@@ -108,7 +131,7 @@ public final class ExplainVerb extends ClientVerb {
         };
     }
 
-    private static Map<String, Object> json(PartitionTarget wanted, List<Explanation> explanations) {
+    private static List<Object> json(List<Explanation> explanations) {
         List<Object> all = new ArrayList<>();
         for (Explanation explanation : explanations) {
             List<Object> findings = new ArrayList<>();
@@ -128,7 +151,7 @@ public final class ExplainVerb extends ClientVerb {
                     "findings", findings,
                     "history", explanation.history()));
         }
-        return Json.object("topic", wanted.topic(), "explanations", all);
+        return all;
     }
 
     private static String kebab(Enum<?> value) {

@@ -6,7 +6,7 @@ import io.quorate.cli.explain.Finding.Severity;
 import java.util.List;
 
 /**
- * The state of a partition, and the reasons for it.
+ * The state of a partition or a consumer group, and the reasons for it.
  *
  * @param subject  "demo/0", or "demo" if there is no such topic
  * @param sentence without a full stop
@@ -23,7 +23,8 @@ record Explanation(String subject, String sentence, List<Finding> findings, List
         return findings.stream()
                 .anyMatch(finding -> finding.cause() == Cause.UNKNOWN_TOPIC
                         || finding.cause() == Cause.UNKNOWN_PARTITION
-                        || finding.cause() == Cause.TOPIC_DELETED);
+                        || finding.cause() == Cause.TOPIC_DELETED
+                        || finding.cause() == Cause.UNKNOWN_GROUP);
     }
 
     /** Whether there is no problem. There may be findings for information. */

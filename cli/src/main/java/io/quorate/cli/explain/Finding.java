@@ -4,7 +4,7 @@ package io.quorate.cli.explain;
 import java.util.List;
 
 /**
- * A fact about a partition that its users should know.
+ * A fact about a partition or a consumer group that its users should know.
  *
  * @param cause    stable, for programs
  * @param severity how much it affects the users of the partition
@@ -48,7 +48,18 @@ record Finding(Cause cause, Severity severity, String sentence, List<String> evi
         FOLLOWER_LAGS,
         REGISTRY_WITHOUT_LEADER,
         REQUESTS_REFUSED,
-        CLOCK_DIFFERS
+        CLOCK_DIFFERS,
+        UNKNOWN_GROUP,
+        COORDINATOR_UNAVAILABLE,
+        NO_MEMBERS,
+        MEMBER_SILENT,
+        MEMBER_IDLE,
+        MEMBER_NOT_COMMITTING,
+        PARTITION_NOT_RELEASED,
+        PARTITION_WITHOUT_OWNER,
+        PARTITION_UNAVAILABLE,
+        OFFSET_TRIMMED,
+        OFFSET_BEYOND_END
     }
 
     Finding {

@@ -5,6 +5,7 @@ import static io.quorate.cli.explain.PartitionEvidence.names;
 import static io.quorate.cli.explain.PartitionEvidence.progress;
 import static io.quorate.cli.explain.PartitionEvidence.size;
 
+import io.quorate.cli.base.Durations;
 import io.quorate.cli.cluster.ClusterSnapshot.DiskView;
 import io.quorate.cli.cluster.ClusterSnapshot.GroupView;
 import io.quorate.cli.cluster.ClusterSnapshot.NodeView;
@@ -101,7 +102,7 @@ final class LeaderDiagnosis {
         findings.add(
                 Cause.NOTHING_COMMITTED,
                 Severity.OUTAGE,
-                "nothing has been committed for " + Evidence.age(leader.getUncommittedMs())
+                "nothing has been committed for " + Durations.age(leader.getUncommittedMs())
                         + ", though appends wait: "
                         + (getsThrough
                                 ? names(slow) + " received them and have not written them yet"
@@ -137,7 +138,7 @@ final class LeaderDiagnosis {
                         Severity.WARNING,
                         "node " + node + " is " + follower.getLagEntries() + " entries" + bytes
                                 + " behind the leader, and has been behind for "
-                                + Evidence.age(follower.getLaggingMs()) + ": " + whyLagging(node, follower),
+                                + Durations.age(follower.getLaggingMs()) + ": " + whyLagging(node, follower),
                         progress(leader),
                         nextForLag(node));
             }
@@ -162,7 +163,7 @@ final class LeaderDiagnosis {
             return "its disk is full";
         }
         if (follower.getSilentMs() >= SILENCE_MILLIS) {
-            return "the leader has not heard from it for " + Evidence.age(follower.getSilentMs());
+            return "the leader has not heard from it for " + Durations.age(follower.getSilentMs());
         }
         if (follower.getInstalling()) {
             return "it needs entries that are in no log any more, and is receiving a snapshot";

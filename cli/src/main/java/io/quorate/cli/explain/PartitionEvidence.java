@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.explain;
 
+import io.quorate.cli.base.Durations;
 import io.quorate.cli.cluster.ClusterSnapshot.DiskView;
 import io.quorate.cli.cluster.ClusterSnapshot.GroupView;
 import io.quorate.cli.cluster.ClusterSnapshot.NodeView;
@@ -40,7 +41,7 @@ record PartitionEvidence(Evidence evidence, GroupView group, long groupId) {
         }
         String heard = view.get().lastContactMillis().isPresent()
                 ? ", last heard of "
-                        + Evidence.age(view.get().lastContactMillis().getAsLong()) + " ago"
+                        + Durations.age(view.get().lastContactMillis().getAsLong()) + " ago"
                 : ", not heard of since the others started";
         return switch (view.get().state()) {
             case UP -> "node " + node + " is up";
@@ -58,7 +59,7 @@ record PartitionEvidence(Evidence evidence, GroupView group, long groupId) {
         String since = evidence.events(event -> event.getKind() == EventKind.EVENT_KIND_DISK_FULL).stream()
                 .filter(located -> located.nodeId() == node)
                 .reduce((first, second) -> second)
-                .map(located -> ", too little since " + Evidence.age(evidence.ageMillis(located)) + " ago")
+                .map(located -> ", too little since " + Durations.age(evidence.ageMillis(located)) + " ago")
                 .orElse("");
         return "node " + node + " has " + free + " free" + since;
     }
@@ -86,7 +87,7 @@ record PartitionEvidence(Evidence evidence, GroupView group, long groupId) {
                     ? " on its disk and has received " + follower.getReceivedIndex()
                     : "";
             facts.add("node " + follower.getNodeId() + " has index " + follower.getMatchIndex() + received
-                    + ", heard of " + Evidence.age(follower.getSilentMs()) + " ago");
+                    + ", heard of " + Durations.age(follower.getSilentMs()) + " ago");
         }
         return facts;
     }

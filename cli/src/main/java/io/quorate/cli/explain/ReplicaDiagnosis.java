@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.explain;
 
+import io.quorate.cli.base.Durations;
 import io.quorate.cli.cluster.ClockText;
 import io.quorate.cli.cluster.ClusterSnapshot.DiskView;
 import io.quorate.cli.cluster.ClusterSnapshot.GroupView;
@@ -103,7 +104,7 @@ final class ReplicaDiagnosis {
             findings.add(
                     Cause.DISK_STALLED,
                     node == group.leaderId() ? Severity.OUTAGE : Severity.WARNING,
-                    "the disk of node " + node + " has not answered for " + Evidence.age(disk.pendingMillis())
+                    "the disk of node " + node + " has not answered for " + Durations.age(disk.pendingMillis())
                             + ", so that the node leads nothing",
                     eventsOn(node, EventKind.EVENT_KIND_DISK_STALLED),
                     "look at the device under node " + node + "'s data.dir; if it does not recover, stop the node");

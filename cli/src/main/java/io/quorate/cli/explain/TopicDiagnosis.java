@@ -72,7 +72,7 @@ final class TopicDiagnosis {
                         "quorate topic list shows the topics, quorate topic create " + name + " makes it"));
     }
 
-    private static Explanation alone(String subject, Finding finding) {
+    static Explanation alone(String subject, Finding finding) {
         return new Explanation(subject, finding.sentence(), List.of(finding), List.of());
     }
 

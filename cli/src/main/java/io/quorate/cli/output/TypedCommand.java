@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 final class TypedCommand {
     private static final Pattern COMMAND = Pattern.compile(
             "(?<![\\w/.-])quorate (?=(server|dev|append|read|tail|bench|topic|cluster|node|rebalance|log"
-                    + "|explain|events|health|version|completion|help|--help)\\b)");
+                    + "|group|explain|events|health|version|completion|help|--help)\\b)");
 
     private TypedCommand() {}
 

@@ -80,7 +80,7 @@ function __quorate_complete
                 __fish_complete_path "$typed"
             case DIR
                 __fish_complete_directories "$typed"
-            case TOPIC PARTITION NODE
+            case TOPIC PARTITION NODE GROUP
                 $command names $kind "$typed" $bootstrap 2>/dev/null </dev/null
             case -
             case '*'

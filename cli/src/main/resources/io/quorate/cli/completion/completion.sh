@@ -67,7 +67,7 @@ _quorate_candidates() {
     for kind in $verbs ${kinds//,/ }; do
         case $kind in
             FILE | DIR | -) ;;
-            TOPIC | PARTITION | NODE)
+            TOPIC | PARTITION | NODE | GROUP)
                 "$command" names "$kind" "$1" ${bootstrap:+"--bootstrap=$bootstrap"} 2>/dev/null </dev/null
                 ;;
             "$1"*) printf '%s\n' "$kind" ;;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.explain;
 
+import io.quorate.node.api.GroupApi;
 import io.quorate.v1.Clock;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Disk;
@@ -53,6 +54,7 @@ final class World {
 
     private final TreeMap<Integer, Member> members = new TreeMap<>();
     private boolean registryIsLed = true;
+    private boolean internal;
 
     World() {
         for (int node = 1; node <= 3; node++) {
@@ -192,6 +194,12 @@ final class World {
         return this;
     }
 
+    /** The partition is that of the coordinators instead of demo/0. */
+    World ofCoordinator() {
+        internal = true;
+        return this;
+    }
+
     World withoutTopic() {
         members.values().forEach(member -> member.knowsTopic = false);
         return this;
@@ -272,6 +280,10 @@ final class World {
                         .addReplicas(3)
                         .setLeaderId(member.leader)
                         .setGeneration(member.generation)));
+        if (internal) {
+            answer.addInternalTopics(answer.getTopics(0).toBuilder().setName(GroupApi.TOPIC))
+                    .clearTopics();
+        }
         if (member.opened) {
             Group.Builder group = Group.newBuilder()
                     .setGroupId(GROUP)

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.base.LoopbackPorts;
+import io.quorate.node.config.NodeConfigLoader;
+import io.quorate.node.server.QuorateServer;
+import io.quorate.node.server.ServerOptions;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Starts a cluster of one node in this process, on free ports. */
+final class OneNode {
+    private OneNode() {}
+
+    static QuorateServer start(Path directory) throws InterruptedException {
+        List<Integer> ports = LoopbackPorts.check(List.of(0, 0));
+        QuorateServer server = QuorateServer.start(ServerOptions.of(
+                NodeConfigLoader.load(
+                        Optional.empty(),
+                        Map.of(),
+                        List.of(
+                                "cluster.id=verbs",
+                                "cluster.nodes=1@127.0.0.1:" + ports.get(0),
+                                "node.id=1",
+                                "client.listen=127.0.0.1:" + ports.get(1),
+                                "data.dir=" + directory.resolve("node-1"),
+                                "log.zero_ahead_bytes=64KiB")),
+                failure -> {}));
+        assertTrue(server.awaitReady(Duration.ofMinutes(2)));
+        return server;
+    }
+}

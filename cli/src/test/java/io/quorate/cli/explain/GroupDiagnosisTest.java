@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.explain;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.client.QuorateException;
+import io.quorate.client.consumer.GroupDescription;
+import io.quorate.client.consumer.GroupDescription.Member;
+import io.quorate.client.consumer.GroupPosition;
+import io.quorate.client.consumer.GroupSummary;
+import io.quorate.client.consumer.TopicPartition;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("The diagnosis of a consumer group")
+class GroupDiagnosisTest {
+    private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
+
+    /** By default one member reads demo/0, whose log has the offsets 10 to 99, and has just committed 60. */
+    private static final class Situation {
+        int members = 1;
+        String subscribed = "demo";
+        int silentSeconds = 1;
+        long committed = 60;
+        int commitAgeSeconds = 1;
+        boolean recordsAreOld = true;
+        boolean leaderAnswers = true;
+        boolean owned = true;
+        boolean revoking;
+
+        List<String> findings() {
+            GroupPosition position = new GroupPosition(
+                    new TopicPartition("demo", 0),
+                    World.GROUP,
+                    Optional.of(new GroupPosition.Commit(committed, "", NOW.minusSeconds(commitAgeSeconds))),
+                    told(10),
+                    told(100),
+                    told(Math.max(0, 100 - Math.max(10, committed))),
+                    Optional.of(new GroupPosition.Owner("m0", 3, revoking)).filter(owner -> owned && members > 0),
+                    Optional.empty());
+            List<Member> all = IntStream.range(0, members)
+                    .mapToObj(number -> new Member(
+                            "m" + number,
+                            Optional.empty(),
+                            "",
+                            List.of(subscribed),
+                            Duration.ofSeconds(10),
+                            Duration.ofSeconds(silentSeconds),
+                            true))
+                    .toList();
+            GroupSummary summary = new GroupSummary(
+                    "billing",
+                    GroupSummary.Kind.MANAGED,
+                    owned ? GroupSummary.State.STABLE : GroupSummary.State.REBALANCING,
+                    3,
+                    members,
+                    2,
+                    0);
+            return causes(GroupDiagnosis.of(
+                    new GroupDescription(summary, all, List.of(position), Optional.empty(), NOW, Optional.empty()),
+                    at -> recordsAreOld,
+                    List.of()));
+        }
+
+        private OptionalLong told(long value) {
+            return leaderAnswers ? OptionalLong.of(value) : OptionalLong.empty();
+        }
+    }
+
+    private final Situation group = new Situation();
+
+    private static List<String> causes(Explanation explanation) {
+        return explanation.findings().stream()
+                .map(finding -> finding.severity() + " " + finding.cause())
+                .toList();
+    }
+
+    @Test
+    @DisplayName("blames a member only if both its last commit and an unread record are old")
+    void stuck() {
+        assertEquals(List.of(), group.findings());
+
+        group.commitAgeSeconds = 31;
+        assertEquals(List.of("OUTAGE MEMBER_NOT_COMMITTING"), group.findings());
+
+        group.recordsAreOld = false;
+        assertEquals(List.of(), group.findings());
+    }
+
+    @Test
+    @DisplayName("calls a group without members an outage once records have waited for long")
+    void noMembers() {
+        group.members = 0;
+        assertEquals(List.of("INFO NO_MEMBERS"), group.findings());
+
+        group.commitAgeSeconds = 31;
+        assertEquals(List.of("OUTAGE NO_MEMBERS"), group.findings());
+
+        group.committed = 100;
+        assertEquals(List.of(), group.findings());
+    }
+
+    @Test
+    @DisplayName("finds a member that has been silent for half of its session")
+    void silent() {
+        group.silentSeconds = 6;
+        assertEquals(List.of("OUTAGE MEMBER_SILENT"), group.findings());
+
+        group.committed = 100;
+        assertEquals(List.of("WARNING MEMBER_SILENT"), group.findings());
+    }
+
+    @Test
+    @DisplayName("mentions a member for which no partition is left")
+    void idle() {
+        group.members = 2;
+        assertEquals(List.of("INFO MEMBER_IDLE"), group.findings());
+    }
+
+    @Test
+    @DisplayName("finds a partition that is not given up, has no owner, or that no member wants")
+    void owners() {
+        group.revoking = true;
+        assertEquals(List.of("WARNING PARTITION_NOT_RELEASED"), group.findings());
+
+        group.owned = false;
+        assertEquals(List.of("WARNING PARTITION_WITHOUT_OWNER"), group.findings());
+
+        group.subscribed = "other";
+        assertEquals(List.of("WARNING NO_MEMBERS"), group.findings());
+    }
+
+    @Test
+    @DisplayName("finds an offset outside the log, and a log without a leader")
+    void offsets() {
+        group.committed = 9;
+        assertEquals(List.of("WARNING OFFSET_TRIMMED"), group.findings());
+
+        group.committed = 101;
+        assertEquals(List.of("OUTAGE OFFSET_BEYOND_END"), group.findings());
+
+        group.leaderAnswers = false;
+        assertEquals(List.of("OUTAGE PARTITION_UNAVAILABLE"), group.findings());
+    }
+
+    @Test
+    @DisplayName("explains the coordinator's partition if the coordinator does not answer")
+    void coordinator() {
+        Evidence evidence = new World().ofCoordinator().down(2).down(3).evidence();
+        QuorateException refusal =
+                new QuorateException("NO_LEADER", "no leader", true, QuorateException.Outcome.NOT_APPLIED, null);
+
+        List<Explanation> found = GroupInquiry.ofRefusal(evidence, "billing", refusal);
+
+        assertEquals(List.of("OUTAGE COORDINATOR_UNAVAILABLE"), causes(found.get(0)));
+        assertEquals("@groups/0", found.get(1).subject());
+        assertEquals(List.of("OUTAGE NO_QUORUM"), causes(found.get(1)));
+    }
+}
