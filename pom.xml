@@ -99,6 +99,11 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <prometheus.version>1.9.0</prometheus.version>
+    <jetty.version>12.1.15</jetty.version>
+    <!-- Tests only: checks the OpenAPI description. Its parts name different versions of Jackson and SnakeYAML. -->
+    <swagger-parser.version>2.1.49</swagger-parser.version>
+    <jackson.version>2.23.0</jackson.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <junit.version>6.1.3</junit.version>
     <archunit.version>1.5.0</archunit.version>
     <testcontainers.version>2.0.5</testcontainers.version>
@@ -170,6 +175,28 @@
         <groupId>org.hdrhistogram</groupId>
         <artifactId>HdrHistogram</artifactId>
         <version>${hdrhistogram.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.jetty</groupId>
+        <artifactId>jetty-server</artifactId>
+        <version>${jetty.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.swagger.parser.v3</groupId>
+        <artifactId>swagger-parser-v3</artifactId>
+        <version>${swagger-parser.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.yaml</groupId>
+        <artifactId>snakeyaml</artifactId>
+        <version>${snakeyaml.version}</version>
       </dependency>
       <dependency>
         <groupId>org.snakeyaml</groupId>

@@ -22,7 +22,7 @@ ENV PATH=/opt/quorate/bin:$PATH \
 USER 7400:7400
 WORKDIR /var/lib/quorate
 VOLUME /var/lib/quorate
-EXPOSE 7400 7500
+EXPOSE 7400 7500 7600
 STOPSIGNAL SIGTERM
 
 # Asks this node alone, at the port of QUORATE_CLIENT_LISTEN, else 7400. Each probe is a JVM: not too often.

@@ -1,6 +1,7 @@
 # Three nodes on one machine: `docker compose -f deploy/docker-compose.yml up -d --build` (docker-compose 1.29 as well).
 # Clients of the host use quorate://127.0.0.1:7400,127.0.0.1:7401,127.0.0.1:7402: every node listens on the port that it
 # advertises, so its address means the same inside and outside. Peers reach each other by service name.
+# HTTP, health and metrics are at 127.0.0.1:7600, 7601 and 7602.
 # Nothing here is encrypted or authenticated yet, which is why ports are published on the loopback interface only.
 
 x-node: &node
@@ -23,6 +24,7 @@ x-environment: &environment
   QUORATE_CLUSTER_ID: compose
   QUORATE_CLUSTER_NODES: 1@n1:7500,2@n2:7500,3@n3:7500
   QUORATE_PEER_LISTEN: 0.0.0.0:7500
+  QUORATE_HTTP_LISTEN: 0.0.0.0:7600
 
 services:
   n1:
@@ -32,7 +34,7 @@ services:
       QUORATE_NODE_ID: "1"
       QUORATE_CLIENT_LISTEN: 0.0.0.0:7400
       QUORATE_CLIENT_ADVERTISE: 127.0.0.1:7400
-    ports: ["127.0.0.1:7400:7400"]
+    ports: ["127.0.0.1:7400:7400", "127.0.0.1:7600:7600"]
     volumes: ["n1:/var/lib/quorate"]
 
   n2:
@@ -42,7 +44,7 @@ services:
       QUORATE_NODE_ID: "2"
       QUORATE_CLIENT_LISTEN: 0.0.0.0:7401
       QUORATE_CLIENT_ADVERTISE: 127.0.0.1:7401
-    ports: ["127.0.0.1:7401:7401"]
+    ports: ["127.0.0.1:7401:7401", "127.0.0.1:7601:7600"]
     volumes: ["n2:/var/lib/quorate"]
 
   n3:
@@ -52,7 +54,7 @@ services:
       QUORATE_NODE_ID: "3"
       QUORATE_CLIENT_LISTEN: 0.0.0.0:7402
       QUORATE_CLIENT_ADVERTISE: 127.0.0.1:7402
-    ports: ["127.0.0.1:7402:7402"]
+    ports: ["127.0.0.1:7402:7402", "127.0.0.1:7602:7600"]
     volumes: ["n3:/var/lib/quorate"]
 
 networks:

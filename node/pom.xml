@@ -8,7 +8,7 @@
   </parent>
   <artifactId>quorate-node</artifactId>
   <name>Quorate :: node</name>
-  <description>One server: replicas, metadata, gRPC services and transport.</description>
+  <description>One server: replicas, metadata, gRPC and HTTP services, and transport.</description>
 
   <properties>
     <!-- No other module is being built by now, so the tests can use both processors. -->
@@ -39,6 +39,18 @@
       <artifactId>grpc-services</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.eclipse.jetty</groupId>
+      <artifactId>jetty-server</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.guava</groupId>
+      <artifactId>guava</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.snakeyaml</groupId>
       <artifactId>snakeyaml-engine</artifactId>
     </dependency>
@@ -63,6 +75,11 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-log-store</artifactId>
       <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.swagger.parser.v3</groupId>
+      <artifactId>swagger-parser-v3</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -111,6 +128,7 @@
               <excludes>
                 <exclude>io/quorate/node/server/**</exclude>
                 <exclude>io/quorate/node/config/YamlSource*</exclude>
+                <exclude>io/quorate/node/http/**</exclude>
               </excludes>
             </configuration>
           </execution>
@@ -141,6 +159,7 @@
               <excludes>
                 <exclude>io/quorate/node/server/**</exclude>
                 <exclude>io/quorate/node/config/**</exclude>
+                <exclude>io/quorate/node/http/**</exclude>
                 <exclude>io/quorate/node/rpc/**</exclude>
                 <exclude>io/quorate/node/peer/**</exclude>
               </excludes>

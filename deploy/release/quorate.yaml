@@ -30,6 +30,10 @@ data:
   # An empty directory of this node alone, on a local disk. The systemd unit sets it to /var/lib/quorate.
   dir: quorate-data
 
-# For Prometheus: http://127.0.0.1:7600/metrics
-# metrics:
+# For curl and browsers, with /health and /metrics. This port allows all that the client port allows.
+# http:
 #   listen: 127.0.0.1:7600
+
+# Only the metrics, for Prometheus: http://127.0.0.1:7700/metrics
+# metrics:
+#   listen: 127.0.0.1:7700

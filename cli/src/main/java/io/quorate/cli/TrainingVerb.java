@@ -49,7 +49,7 @@ final class TrainingVerb extends Verb {
         List<QuorateServer> servers = new ArrayList<>();
         Path directory = temporaryDirectory();
         try {
-            List<Integer> ports = LoopbackPorts.check(Collections.nCopies(2 * NODES, 0));
+            List<Integer> ports = LoopbackPorts.check(Collections.nCopies(3 * NODES, 0));
             for (int node = 1; node <= NODES; node++) {
                 servers.add(QuorateServer.start(ServerOptions.of(config(node, ports, directory), failure -> {})));
             }
@@ -85,6 +85,7 @@ final class TrainingVerb extends Verb {
                             "cluster.nodes: \"" + String.join(",", peers) + "\"",
                             "node.id: " + node,
                             "client.listen: " + LoopbackPorts.HOST + ":" + ports.get(node - 1),
+                            "http.listen: " + LoopbackPorts.HOST + ":" + ports.get(2 * NODES + node - 1),
                             "log.zero_ahead_bytes: 64KiB"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);

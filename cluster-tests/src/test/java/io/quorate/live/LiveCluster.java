@@ -51,6 +51,9 @@ final class LiveCluster implements AutoCloseable {
         private final boolean joins;
         private QuorateProcess process;
 
+        /** 0: the node serves no HTTP. */
+        private int httpPort;
+
         private Node(int id, int clientPort, int peerPort, boolean joins) {
             this.id = id;
             this.joins = joins;
@@ -66,6 +69,10 @@ final class LiveCluster implements AutoCloseable {
 
         String clientAddress() {
             return "127.0.0.1:" + clientPort;
+        }
+
+        String httpAddress() {
+            return "127.0.0.1:" + httpPort;
         }
 
         int clientPort() {
@@ -109,6 +116,9 @@ final class LiveCluster implements AutoCloseable {
             environment.put("QUORATE_LOG_ZERO_AHEAD_BYTES", "1MiB");
             if (Await.PATIENCE > 1) {
                 environment.put("QUORATE_RAFT_TICK_MS", Integer.toString(Await.PATIENCE * TICK_MILLIS));
+            }
+            if (httpPort != 0) {
+                environment.put("QUORATE_HTTP_LISTEN", httpAddress());
             }
             environment.putAll(settings);
             return environment;
@@ -163,10 +173,18 @@ final class LiveCluster implements AutoCloseable {
 
     /** Starts a cluster with the given launcher. */
     static LiveCluster start(Path directory, int size, Map<String, String> settings, List<String> launcher) {
-        LiveCluster cluster = new LiveCluster(directory, settings, launcher);
-        List<Integer> ports = freePorts(2 * size);
+        return start(new LiveCluster(directory, settings, launcher), size, false);
+    }
+
+    static LiveCluster startWithHttp(Path directory, int size) {
+        return start(new LiveCluster(directory, Map.of(), QuorateProcess.usualLauncher()), size, true);
+    }
+
+    private static LiveCluster start(LiveCluster cluster, int size, boolean http) {
+        List<Integer> ports = freePorts(3 * size);
         for (int i = 0; i < size; i++) {
             cluster.nodes.add(cluster.new Node(i + 1, ports.get(2 * i), ports.get(2 * i + 1), false));
+            cluster.node(i + 1).httpPort = http ? ports.get(2 * size + i) : 0;
         }
         cluster.nodes.forEach(Node::start);
         try (QuorateClient client = cluster.connect(Duration.ofSeconds(2))) {

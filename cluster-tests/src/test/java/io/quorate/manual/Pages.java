@@ -24,7 +24,8 @@ final class Pages {
     /** The source tree. Tests run in the directory of their module. */
     static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
-    private static final Set<String> NOT_SOURCES = Set.of("target", ".git", "quorate-dev", "quorate-data");
+    private static final Set<String> NOT_SOURCES =
+            Set.of("target", ".git", "node_modules", "quorate-dev", "quorate-data");
     private static final Pattern FENCE = Pattern.compile("^\\s*(```|~~~).*");
     private static final Pattern HEADING = Pattern.compile("^#{1,6}\\s+(.*?)\\s*#*\\s*$");
     private static final Pattern LINK_TEXT = Pattern.compile("\\[([^]]*)]\\([^)]*\\)");

@@ -171,6 +171,7 @@ public final class TestNode {
         setIsolation();
         peers.leadTo(started.server().peerPort());
         clients.leadTo(started.server().clientPort());
+        http.ifPresent(relay -> relay.leadTo(started.server().httpPort().orElseThrow()));
     }
 
     /** Ends the node in any state. */

@@ -96,7 +96,7 @@ final class DevCluster {
         settings.put("unsafe.fault_injection", "true");
         DevPlan plan = new DevPlan(
                 clusterId,
-                DevPlan.members(options.nodes, options.port, options.peerPort(), options.metricsPort()),
+                DevPlan.members(options.nodes, options.port, options.peerPort(), options.httpPort()),
                 settings);
         List<NodeProcess> nodes = new ArrayList<>();
         for (DevPlan.Member member : plan.members()) {
@@ -229,7 +229,9 @@ final class DevCluster {
         String where = needsFlag
                 ? "export QUORATE_BOOTSTRAP=" + String.join(",", supervisor.clientAddresses()) + "\n         "
                 : "";
+        say("http     " + String.join(", ", supervisor.httpAddresses()));
         say("try      " + where + "echo hello | quorate append " + topic + "\n         quorate read " + topic
+                + "\n         curl " + supervisor.httpAddresses().get(0) + "/v1/topics/" + topic
                 + "\n         quorate dev kill leader" + (needsFlag ? " --dir " + shownDirectory : ""));
         say("Ctrl-C stops all nodes");
     }

@@ -17,13 +17,13 @@ import java.util.TreeMap;
  * @param members in the order of their ids
  */
 record DevPlan(String clusterId, List<Member> members, Map<String, String> settings) {
-    record Member(int id, int clientPort, int peerPort, int metricsPort) {
+    record Member(int id, int clientPort, int peerPort, int httpPort) {
         String clientAddress() {
             return LoopbackPorts.HOST + ":" + clientPort;
         }
 
-        String metricsAddress() {
-            return LoopbackPorts.HOST + ":" + metricsPort;
+        String httpAddress() {
+            return LoopbackPorts.HOST + ":" + httpPort;
         }
 
         String peerAddress() {
@@ -33,17 +33,17 @@ record DevPlan(String clusterId, List<Member> members, Map<String, String> setti
 
     /**
      * Assigns ports to the nodes. Node i gets {@code clientPort + i - 1}, {@code peerPort + i - 1} and
-     * {@code metricsPort + i - 1}.
+     * {@code httpPort + i - 1}.
      *
      * @param clientPort 0: any free ports
      * @throws io.quorate.cli.base.CliException if a port is in use
      */
-    static List<Member> members(int nodes, int clientPort, int peerPort, int metricsPort) {
+    static List<Member> members(int nodes, int clientPort, int peerPort, int httpPort) {
         List<Integer> ports = new ArrayList<>();
         for (int i = 0; i < nodes; i++) {
             ports.add(clientPort == 0 ? 0 : clientPort + i);
             ports.add(clientPort == 0 ? 0 : peerPort + i);
-            ports.add(clientPort == 0 ? 0 : metricsPort + i);
+            ports.add(clientPort == 0 ? 0 : httpPort + i);
         }
         List<Integer> bound = LoopbackPorts.check(ports);
         List<Member> members = new ArrayList<>();
@@ -57,10 +57,15 @@ record DevPlan(String clusterId, List<Member> members, Map<String, String> setti
         return members.get(id - 1);
     }
 
+    /** The address of a node's HTTP API and metrics. */
+    String httpAddress(int id) {
+        return settings.getOrDefault("http.listen", member(id).httpAddress());
+    }
+
     /** Writes the node's configuration and returns the file. */
     Path writeConfig(Path home, Member member) {
         Map<String, String> values = new TreeMap<>(settings);
-        values.putIfAbsent("metrics.listen", member.metricsAddress());
+        values.put("http.listen", httpAddress(member.id()));
         values.put("cluster.id", clusterId);
         values.put("node.id", String.valueOf(member.id()));
         values.put("client.listen", member.clientAddress());

@@ -65,6 +65,12 @@ final class DevSupervisor {
         return plan.members().stream().map(DevPlan.Member::clientAddress).toList();
     }
 
+    List<String> httpAddresses() {
+        return plan.members().stream()
+                .map(member -> plan.httpAddress(member.id()))
+                .toList();
+    }
+
     List<Integer> clientPorts() {
         return plan.members().stream().map(DevPlan.Member::clientPort).toList();
     }

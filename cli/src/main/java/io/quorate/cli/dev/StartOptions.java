@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 final class StartOptions {
     private static final int MAX_NODES = 9;
     private static final int PEER_PORT_DISTANCE = 100;
-    private static final int METRICS_PORT_DISTANCE = 200;
+    private static final int HTTP_PORT_DISTANCE = 200;
     private static final int MAX_PORT = 65_535;
 
     @Option(
@@ -39,9 +39,8 @@ final class StartOptions {
             names = {"-p", "--port"},
             paramLabel = "PORT",
             defaultValue = "7400",
-            description =
-                    "Client port of node 1; the other nodes follow. Ports for peers are 100 higher, for metrics 200."
-                            + " 0: any free ports. Default: ${DEFAULT-VALUE}.")
+            description = "Client port of node 1; the other nodes follow. Ports for peers are 100 higher, for HTTP 200."
+                    + " 0: any free ports. Default: ${DEFAULT-VALUE}.")
     int port;
 
     @Option(
@@ -73,14 +72,14 @@ final class StartOptions {
         if (nodes < 1 || nodes > MAX_NODES) {
             throw CliException.usage("--nodes " + nodes + " is not 1 to " + MAX_NODES, "3 survive the loss of any one");
         }
-        if (port < 0 || port + nodes - 1 + METRICS_PORT_DISTANCE > MAX_PORT) {
+        if (port < 0 || port + nodes - 1 + HTTP_PORT_DISTANCE > MAX_PORT) {
             throw CliException.usage("--port " + port + " leaves no room for " + nodes + " nodes", "for example 7400");
         }
         topicPlans();
     }
 
-    int metricsPort() {
-        return port + METRICS_PORT_DISTANCE;
+    int httpPort() {
+        return port + HTTP_PORT_DISTANCE;
     }
 
     int peerPort() {

@@ -152,7 +152,8 @@ public final class ServerVerb extends Verb {
                     ExitCode.FAILED,
                     "CANNOT_LISTEN",
                     e.getMessage() + " (" + rootCause(e) + ")",
-                    "client.listen, peer.listen and metrics.listen set the addresses; ss -ltnp shows which process uses them",
+                    "client.listen, peer.listen, http.listen and metrics.listen set the addresses;"
+                            + " ss -ltnp shows which process uses them",
                     e);
         } catch (StorageException e) {
             throw new CliException(

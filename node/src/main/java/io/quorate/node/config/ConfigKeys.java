@@ -17,6 +17,7 @@ import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.events.EventRing;
 import io.quorate.node.group.MemberId;
+import io.quorate.node.http.HttpOptions;
 import io.quorate.node.repair.ScrubSettings;
 import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;
@@ -212,6 +213,28 @@ public final class ConfigKeys {
             "Time between the starts of two scrub passes, unless a pass takes longer. The first pass"
                     + " begins a minute after the node starts.");
 
+    static final ConfigKey<HostPort> HTTP_LISTEN = derived(
+            "http.listen",
+            hostPort(),
+            "Where this node serves the [HTTP API](http.md), health and metrics, without encryption or a "
+                    + "password. Default: nowhere.");
+    static final ConfigKey<List<String>> HTTP_ALLOWED_HOSTS = derived(
+            "http.allowed_hosts",
+            WebNames.HOSTS,
+            "Further names by which HTTP clients may call this node, such as that of a load balancer. IP "
+                    + "addresses, `localhost` and the node's own names in this configuration always work.");
+    static final ConfigKey<List<String>> HTTP_ALLOWED_ORIGINS = derived(
+            "http.allowed_origins",
+            WebNames.ORIGINS,
+            "Sites whose pages may use the HTTP API from a browser (CORS). They can read, write and "
+                    + "delete everything. Default: none.");
+    static final ConfigKey<Integer> HTTP_MAX_CONNECTIONS = withDefault(
+            "http.max_connections",
+            integer(4, 4_000),
+            HttpOptions.DEFAULT_MAX_CONNECTIONS,
+            "Open HTTP connections; three quarters of them may read or follow. The node allows at most an"
+                    + " eighth of its limit on open files.");
+
     static final ConfigKey<HostPort> METRICS_LISTEN = derived(
             "metrics.listen",
             hostPort(),
@@ -260,6 +283,10 @@ public final class ConfigKeys {
             EVENTS_MAX_BYTES,
             SCRUB_BYTES_PER_SECOND,
             SCRUB_INTERVAL_MS,
+            HTTP_LISTEN,
+            HTTP_ALLOWED_HOSTS,
+            HTTP_ALLOWED_ORIGINS,
+            HTTP_MAX_CONNECTIONS,
             METRICS_LISTEN,
             FAULT_INJECTION);
 

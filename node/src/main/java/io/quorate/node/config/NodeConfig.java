@@ -26,6 +26,7 @@ import java.util.TreeMap;
  * @param maxUnreadBytes limit of the responses that clients have not read yet
  * @param metricsListen  the address on which the node serves metrics; empty if metrics are off
  * @param faultInjection whether the peer port offers the fault service
+ * @param http           empty if HTTP is off
  */
 public record NodeConfig(
         NodeSettings settings,
@@ -34,7 +35,8 @@ public record NodeConfig(
         Path dataDirectory,
         long maxUnreadBytes,
         Optional<HostPort> metricsListen,
-        boolean faultInjection) {
+        boolean faultInjection,
+        Optional<HttpConfig> http) {
 
     /**
      * Derives the missing defaults, and checks the rules that involve several keys.
@@ -59,7 +61,8 @@ public record NodeConfig(
                 config.get(ConfigKeys.DATA_DIR),
                 config.get(ConfigKeys.MAX_UNREAD_BYTES),
                 config.find(ConfigKeys.METRICS_LISTEN),
-                config.get(ConfigKeys.FAULT_INJECTION));
+                config.get(ConfigKeys.FAULT_INJECTION),
+                HttpConfig.of(config, ownPeerAddress));
     }
 
     public String clusterId() {

@@ -83,7 +83,7 @@ public final class QuorateServer implements AutoCloseable {
     /** Empty if the server serves no metrics. Nothing is counted then. */
     private final Optional<NodeMetrics> metrics;
 
-    private volatile Optional<MetricsServer> metricsServer = Optional.empty();
+    private volatile Optional<HttpPorts> http = Optional.empty();
     private volatile NodeSettings settings;
 
     // Set one by one during the start. If the start fails, the stop finds some of them null.
@@ -96,7 +96,8 @@ public final class QuorateServer implements AutoCloseable {
 
     private QuorateServer(ServerOptions options) {
         this.options = options;
-        this.metrics = options.metricsListen().map(address -> new NodeMetrics(ServerVersion.current()));
+        boolean counts = options.metricsListen().isPresent() || options.http().isPresent();
+        this.metrics = counts ? Optional.of(new NodeMetrics(ServerVersion.current())) : Optional.empty();
         this.settings = options.settings();
         NodeId self = settings.nodeId();
         String threads = "quorate-" + self + "-";
@@ -154,7 +155,12 @@ public final class QuorateServer implements AutoCloseable {
 
     /** The metrics port that was actually bound; empty if metrics are off. */
     public OptionalInt metricsPort() {
-        return metricsServer.map(server -> OptionalInt.of(server.port())).orElse(OptionalInt.empty());
+        return http.map(HttpPorts::metricsPort).orElse(OptionalInt.empty());
+    }
+
+    /** The HTTP port that was actually bound; empty if HTTP is off. */
+    public OptionalInt httpPort() {
+        return http.map(HttpPorts::httpPort).orElse(OptionalInt.empty());
     }
 
     /** The client address (host:port) that this node advertises. */
@@ -238,9 +244,9 @@ public final class QuorateServer implements AutoCloseable {
         settings = withActualPorts(settings, clientServer.getPort(), peerServer.getPort());
         peerGate.open();
         onLoop(() -> startRuntime(wrap));
-        metricsServer = options.metricsListen()
-                .map(address -> MetricsServer.start(
-                        address, "quorate-" + settings.nodeId() + "-metrics", metrics.orElseThrow(), loop, this::api));
+        http = metrics.map(counted -> new HttpPorts(
+                options, clientPort(), counted, () -> CompletableFuture.supplyAsync(() -> api().view(), loop)));
+        http.ifPresent(HttpPorts::open);
         clientGate.open();
         loop.execute(() -> health.watch(this::api));
         backgroundThread.execute(this::prepare);
@@ -381,7 +387,6 @@ public final class QuorateServer implements AutoCloseable {
         private boolean run() {
             // This comes first, because writers have to wait once the node refuses calls.
             leave();
-            metricsServer.ifPresent(MetricsServer::close);
             clientGate.close();
             loop.execute(() -> {
                 health.close();
@@ -389,6 +394,10 @@ public final class QuorateServer implements AutoCloseable {
                 groups.shutDown();
             });
             stopClients();
+            http.ifPresent(ports -> {
+                await(STEP_TIMEOUT, ports::awaitAnswers);
+                ports.close();
+            });
             stopRuntime();
             loop.execute(transport::close);
             if (peerServer != null) {

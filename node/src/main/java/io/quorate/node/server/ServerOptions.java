@@ -4,6 +4,7 @@ package io.quorate.node.server;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.config.HostPort;
 import io.quorate.node.config.NodeConfig;
+import io.quorate.node.http.HttpOptions;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.Security;
@@ -23,6 +24,7 @@ import java.util.function.Consumer;
  * @param maxUnreadBytes limit of the responses that clients have not read yet
  * @param onFatal is called once, on its own thread, after a fatal error has stopped the server; the process should then
  *     exit with an error
+ * @param http the options of the HTTP port; empty if HTTP is off
  */
 public record ServerOptions(
         NodeSettings settings,
@@ -32,7 +34,8 @@ public record ServerOptions(
         Optional<InetSocketAddress> metricsListen,
         boolean faultInjection,
         long maxUnreadBytes,
-        Consumer<Throwable> onFatal) {
+        Consumer<Throwable> onFatal,
+        Optional<HttpOptions> http) {
     static {
         // Java caches failed name lookups for 10 s and successful ones for 30 s. That is too long, because nodes start
         // in any order and may come back at other addresses. This must run before the process looks up any name.
@@ -47,9 +50,10 @@ public record ServerOptions(
         Objects.requireNonNull(peerListen, "peerListen");
         Objects.requireNonNull(metricsListen, "metricsListen");
         Objects.requireNonNull(onFatal, "onFatal");
+        Objects.requireNonNull(http, "http");
     }
 
-    /** Uses the default limit for unread responses. */
+    /** Uses the default limit for unread responses, and serves no HTTP. */
     public ServerOptions(
             NodeSettings settings,
             Path dataDirectory,
@@ -66,7 +70,8 @@ public record ServerOptions(
                 metricsListen,
                 faultInjection,
                 NodeSettings.DEFAULT_MAX_UNREAD_BYTES,
-                onFatal);
+                onFatal,
+                Optional.empty());
     }
 
     /** Takes the options from a configuration, and resolves the host names to listen on. */
@@ -79,7 +84,27 @@ public record ServerOptions(
                 config.metricsListen().map(ServerOptions::resolve),
                 config.faultInjection(),
                 config.maxUnreadBytes(),
-                onFatal);
+                onFatal,
+                config.http()
+                        .map(http -> new HttpOptions(
+                                resolve(http.listen()),
+                                http.allowedHosts(),
+                                http.allowedOrigins(),
+                                http.maxConnections())));
+    }
+
+    /** Returns a copy that also serves HTTP. */
+    public ServerOptions withHttp(HttpOptions options) {
+        return new ServerOptions(
+                settings,
+                dataDirectory,
+                clientListen,
+                peerListen,
+                metricsListen,
+                faultInjection,
+                maxUnreadBytes,
+                onFatal,
+                Optional.of(options));
     }
 
     /** Returns a copy that listens on any free ports of the same hosts. The advertised addresses stay. */
@@ -92,7 +117,8 @@ public record ServerOptions(
                 metricsListen.map(ServerOptions::anyPort),
                 faultInjection,
                 maxUnreadBytes,
-                onFatal);
+                onFatal,
+                http.map(options -> options.withListen(anyPort(options.listen()))));
     }
 
     private static InetSocketAddress anyPort(InetSocketAddress address) {

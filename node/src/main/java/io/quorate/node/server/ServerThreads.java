@@ -6,8 +6,8 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 
 /**
- * Creates all threads of a server. No other class of the node creates threads, so that the simulator can run the node
- * without any.
+ * Creates all threads of a server, except Jetty's. No other class of the node creates threads, so that the simulator
+ * can run the node without any.
  */
 final class ServerThreads {
     private ServerThreads() {}
@@ -22,15 +22,6 @@ final class ServerThreads {
         return task -> {
             Thread thread = new Thread(task, name);
             thread.setUncaughtExceptionHandler((ended, bug) -> onUncaught.accept(bug));
-            return thread;
-        };
-    }
-
-    /** Creates daemon threads, which do not keep the process alive. */
-    static ThreadFactory forService(String name) {
-        return task -> {
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(true);
             return thread;
         };
     }

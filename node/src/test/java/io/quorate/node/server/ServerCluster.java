@@ -46,6 +46,7 @@ final class ServerCluster implements AutoCloseable {
     private final SortedMap<Integer, ManagedChannel> channels = new TreeMap<>();
     final AtomicReference<Throwable> fatal = new AtomicReference<>();
     private int maxBatchBytes = MAX_BATCH_BYTES;
+    private Optional<InetSocketAddress> metricsListen = Optional.empty();
 
     /** Prepares {@code size} nodes without starting them. */
     ServerCluster(Path root, int size) throws IOException {
@@ -60,6 +61,11 @@ final class ServerCluster implements AutoCloseable {
         for (int node = 1; node <= size; node++) {
             peerAddresses.put(new NodeId(node), host + ":" + ports.get(node - 1));
         }
+    }
+
+    ServerCluster withMetrics() {
+        metricsListen = Optional.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        return this;
     }
 
     /** Sets the batch limit for nodes that start from now on. */
@@ -90,7 +96,7 @@ final class ServerCluster implements AutoCloseable {
                 dataDirectory,
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 new InetSocketAddress(host, peerPort),
-                Optional.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
+                metricsListen,
                 true,
                 fatal::set);
     }

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.http;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import java.util.concurrent.CompletableFuture;
+
+/** The node behind the HTTP server. The server calls it on the HTTP loop. */
+public interface Backend {
+    /** A channel to the node's own client port. It must run its callbacks on the HTTP loop. */
+    Channel channel();
+
+    /** The metrics in the text format of Prometheus. The future fails if the node does not answer soon. */
+    CompletableFuture<ByteString> metrics();
+
+    /** The largest batch that any topic accepts. */
+    int maxBatchBytes();
+
+    String version();
+}

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.http;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.v1.AppendRequest;
+import io.quorate.v1.ReadRequest;
+import io.quorate.wire.Forwarding;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the gRPC calls of one exchange, one at a time. They end with the exchange. HTTP loop only. */
+final class NodeCalls {
+    static final Duration DEADLINE = Duration.ofSeconds(30);
+
+    private static final long FIRST_PAUSE_MILLIS = 20;
+    private static final int MAX_DOUBLINGS = 4;
+
+    private final Channel node;
+    private final Exchange exchange;
+    private @Nullable ClientCall<?, ?> current;
+
+    /** Failed calls since the last success, and the time of the first of them. */
+    private int failures;
+
+    private long failingSinceNanos;
+
+    /** @param node runs its callbacks on the HTTP loop */
+    NodeCalls(Channel node, Exchange exchange) {
+        this.node = node;
+        this.exchange = exchange;
+        exchange.onEnd(this::cancel);
+    }
+
+    /** Makes a unary call. It waits out an election, but never repeats a request that may have taken effect. */
+    <Q, P> void ask(MethodDescriptor<Q, P> method, Q request, Consumer<P> onAnswer, Consumer<Problem> onRefused) {
+        Consumer<P> answered = answer -> {
+            current = null;
+            onProgress();
+            onAnswer.accept(answer);
+        };
+        start(method, request, answered, end -> {
+            Problem problem = end.orElseGet(Problem::internal);
+            // A new cluster enables its features just after its first election.
+            boolean early = problem.is(Reason.NO_LEADER)
+                    || problem.is(Reason.NOT_LEADER)
+                    || problem.is(Reason.FEATURE_NOT_ENABLED);
+            if (!early || !retry(() -> ask(method, request, onAnswer, onRefused))) {
+                onRefused.accept(problem);
+            }
+        });
+    }
+
+    /** Starts a call and asks for its first response. {@code onEnd} gets the refusal, if there is one. */
+    <Q, P> void start(
+            MethodDescriptor<Q, P> method, Q request, Consumer<P> onResponse, Consumer<Optional<Problem>> onEnd) {
+        boolean unary = method.getType().serverSendsOneMessage();
+        ClientCall<Q, P> call =
+                node.newCall(method, unary ? CallOptions.DEFAULT.withDeadlineAfter(DEADLINE) : CallOptions.DEFAULT);
+        boolean repeatable = exchange.request().getMethod().equals("GET")
+                || request instanceof ReadRequest
+                || (request instanceof AppendRequest append
+                        && append.getRecords().getProducerId() != 0);
+        Metadata headers = new Metadata();
+        headers.put(Forwarding.HEADER, Forwarding.ALWAYS);
+        current = call;
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(P response) {
+                        if (current == call) {
+                            exchange.run(() -> onResponse.accept(response));
+                        }
+                    }
+
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        if (current == call) {
+                            current = null;
+                            exchange.run(() -> onEnd.accept(
+                                    status.isOk()
+                                            ? Optional.empty()
+                                            : Optional.of(Problem.of(status, trailers, repeatable))));
+                        }
+                    }
+                },
+                headers);
+        call.sendMessage(request);
+        call.halfClose();
+        call.request(1);
+    }
+
+    /** Asks for one more response. Returns false if no call is open. */
+    boolean requestNext() {
+        if (current == null) {
+            return false;
+        }
+        current.request(1);
+        return true;
+    }
+
+    /** Ends the open call without a callback. */
+    void cancel() {
+        ClientCall<?, ?> call = current;
+        current = null;
+        if (call != null) {
+            call.cancel("the HTTP client no longer needs it", null);
+        }
+    }
+
+    /** Runs the next attempt after a pause. Returns false instead if the calls have been failing for too long. */
+    boolean retry(Runnable attempt) {
+        if (failures == 0) {
+            failingSinceNanos = exchange.nanoTime();
+        } else if (exchange.nanoTime() - failingSinceNanos
+                > exchange.limits().leaderWait().toNanos()) {
+            return false;
+        }
+        exchange.schedule(Duration.ofMillis(FIRST_PAUSE_MILLIS << Math.min(failures++, MAX_DOUBLINGS)), attempt);
+        return true;
+    }
+
+    void onProgress() {
+        failures = 0;
+    }
+}

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.http;
+
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.seam.EventLoop;
+import io.quorate.v1.Consistency;
+import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.ReadRecord;
+import io.quorate.v1.ReadRequest;
+import io.quorate.v1.ReadResponse;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Reads plain records, one response at a time. If the call fails or falls silent, a new call continues after the last
+ * record. So the HTTP client sees a change of leader only as a pause. HTTP loop only.
+ */
+final class ResumingRead {
+    /** A call whose responses are not needed for this long is cancelled, because they would pile up in its buffers. */
+    private static final Duration UNNEEDED = Duration.ofSeconds(1);
+
+    /** Gets exactly one callback for each {@link #next}. */
+    interface Sink {
+        void onResponse(ReadResponse response);
+
+        void onEnd();
+
+        void onRefused(Problem problem);
+    }
+
+    private final Exchange exchange;
+    private final NodeCalls calls;
+    private final Sink sink;
+
+    /** The part of the read that the sink has not got yet. */
+    private final ReadRequest.Builder rest;
+
+    /** Whether the client has left the choice of the replica to this node. Both choices are linearizable. */
+    private final boolean anyReplica;
+
+    private EventLoop.Timer timer = () -> {};
+    private boolean sinkWaits;
+    private boolean complete;
+
+    ResumingRead(Exchange exchange, NodeCalls calls, ReadRequest request, Sink sink) {
+        this.exchange = exchange;
+        this.calls = calls;
+        this.sink = sink;
+        this.rest = request.toBuilder().setPlain(true);
+        this.anyReplica = request.getConsistency() == Consistency.CONSISTENCY_UNSPECIFIED;
+        if (anyReplica) {
+            rest.setConsistency(Consistency.CONSISTENCY_LINEARIZABLE_ANY_REPLICA);
+        }
+        exchange.onEnd(() -> timer.cancel());
+    }
+
+    /** Frees the memory of the last response, and asks for the next one. */
+    void next() {
+        timer.cancel();
+        exchange.client().hold(0);
+        if (complete) {
+            sink.onEnd();
+            return;
+        }
+        sinkWaits = true;
+        Duration silence = exchange.limits().silence();
+        timer = exchange.schedule(
+                silence,
+                () -> onFailure(Problem.unavailable("the partition's replica has been silent for " + silence.toMillis()
+                        + " ms; try another node")));
+        if (!calls.requestNext()) {
+            calls.start(LogServiceGrpc.getReadMethod(), rest.build(), this::onResponse, this::onCallEnded);
+        }
+    }
+
+    private void onResponse(ReadResponse response) {
+        if (!exchange.client().hold(memoryFor(response))) {
+            if (rest.getLatest()) {
+                // A second "latest" would skip these records.
+                rest.setOffset(response.getNextOffset() - response.getRecordsCount());
+            }
+            onFailure(exchange.noMemory());
+            return;
+        }
+        timer.cancel();
+        timer = exchange.schedule(UNNEEDED, calls::cancel);
+        sinkWaits = false;
+        calls.onProgress();
+        advancePast(response);
+        sink.onResponse(response);
+    }
+
+    /** The response itself, and its largest record as JSON with escapes. */
+    private static long memoryFor(ReadResponse response) {
+        int largest = response.getRecordsList().stream()
+                .mapToInt(ReadRecord::getSerializedSize)
+                .max()
+                .orElse(0);
+        return Clients.footprint(response) + 3L * largest;
+    }
+
+    private void advancePast(ReadResponse response) {
+        rest.setOffset(response.getNextOffset());
+        if (rest.getMaxRecords() != 0) {
+            rest.setMaxRecords(rest.getMaxRecords() - response.getRecordsCount());
+            complete = rest.getMaxRecords() == 0;
+        }
+        // A read that does not follow ends at the first high-water mark that it sees, however often it resumes.
+        if (!rest.getFollow() && !endsBy(response.getHighWatermark())) {
+            rest.setUntilOffset(response.getHighWatermark());
+        }
+        complete |= endsBy(response.getNextOffset());
+    }
+
+    private boolean endsBy(long offset) {
+        return rest.hasUntilOffset() && Long.compareUnsigned(rest.getUntilOffset(), offset) <= 0;
+    }
+
+    /** While the sink is busy, a refusal is not kept: the next call meets it again if it lasts. */
+    private void onCallEnded(Optional<Problem> refusal) {
+        complete |= refusal.isEmpty();
+        if (sinkWaits) {
+            refusal.ifPresentOrElse(this::onFailure, this::next);
+        }
+    }
+
+    private void onFailure(Problem problem) {
+        timer.cancel();
+        calls.cancel();
+        sinkWaits = false;
+        if (anyReplica) {
+            // The replica on this node may lag or be damaged, and the leader may be gone: ask them in turns.
+            boolean askedLeader = rest.getConsistency() == Consistency.CONSISTENCY_LEADER;
+            rest.setConsistency(
+                    askedLeader ? Consistency.CONSISTENCY_LINEARIZABLE_ANY_REPLICA : Consistency.CONSISTENCY_LEADER);
+        }
+        boolean passing =
+                problem.is(Reason.CORRUPT_REPLICA) || (problem.retryable() && !problem.is(Reason.SHUTTING_DOWN));
+        if (!passing || !calls.retry(this::next)) {
+            sink.onRefused(problem);
+        }
+    }
+}

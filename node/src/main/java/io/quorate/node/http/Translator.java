@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
+
+import com.google.protobuf.Message;
+import io.quorate.node.http.json.BadInputException;
+import io.quorate.node.http.json.JsonInput;
+import io.quorate.node.http.json.JsonOutput;
+import io.quorate.node.http.json.Shape;
+import io.quorate.v1.AppendRequest;
+import io.quorate.v1.ReadRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.util.UrlEncoded;
+
+/** Turns an HTTP request into the gRPC request of its route, and starts the call. HTTP loop only. */
+final class Translator {
+    /** gRPC refuses a message without a reason if it exceeds the largest batch by more than this. */
+    private static final int MARGIN_BYTES = 1 << 20;
+
+    private final Backend backend;
+    private int openReads;
+
+    Translator(Backend backend) {
+        this.backend = backend;
+    }
+
+    void serve(Exchange exchange, Route route, List<Map.Entry<String, String>> pathVariables) {
+        Message.Builder message = route.newRequest();
+        JsonInput.readParameters(pathVariables, Shape.of(route.input().message()), message);
+        Request request = exchange.request();
+        List<Map.Entry<String, String>> query = queryOf(request);
+        // A field in the wrong place must not be ignored: it may be a condition, or ask for a dry run.
+        if (route.hasBody()) {
+            if (!query.isEmpty()) {
+                throw new BadInputException(
+                        query.get(0).getKey(),
+                        "is in the query; " + route.method() + " takes its fields in the JSON body");
+            }
+            RequestBody.receive(exchange, body -> {
+                JsonInput.readBody(body, route.input(), message);
+                call(exchange, route, message.build());
+            });
+        } else {
+            if (request.getLength() > 0 || request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING)) {
+                throw new BadInputException(
+                        "body", "is not allowed; " + route.method() + " takes its fields in the query");
+            }
+            JsonInput.readParameters(query, route.input(), message);
+            call(exchange, route, message.build());
+        }
+    }
+
+    private static List<Map.Entry<String, String>> queryOf(Request request) {
+        String query = requireNonNullElse(request.getHttpURI().getQuery(), "");
+        List<Map.Entry<String, String>> parameters = new ArrayList<>();
+        try {
+            UrlEncoded.decodeTo(query, (name, value) -> parameters.add(Map.entry(name, value)), UTF_8);
+        } catch (IllegalArgumentException malformed) {
+            throw new BadInputException(
+                    "query", "must be percent-encoded UTF-8, not " + BadInputException.quoted(query));
+        }
+        return parameters;
+    }
+
+    private void call(Exchange exchange, Route route, Message request) {
+        if (request.getSerializedSize() > backend.maxBatchBytes() + MARGIN_BYTES) {
+            exchange.refuse(Problem.tooLarge("the batch", request.getSerializedSize(), backend.maxBatchBytes()));
+            return;
+        }
+        if (!exchange.client().hold(Clients.footprint(request))) {
+            exchange.refuse(exchange.noMemory());
+            return;
+        }
+        NodeCalls calls = new NodeCalls(backend.channel(), exchange);
+        Consumer<Message> reply = answer -> exchange.reply(new JsonOutput().message(route.output(), answer));
+        Optional<String> key = exchange.header(KeyedAppend.HEADER);
+        if (request instanceof ReadRequest read) {
+            stream(
+                    exchange,
+                    calls,
+                    read.toBuilder()
+                            .setFollow(route.kind() == Route.Kind.EVENTS)
+                            .build());
+        } else if (request instanceof AppendRequest append && key.isPresent()) {
+            KeyedAppend.start(exchange, calls, append, key.get(), reply);
+        } else if (key.isPresent() && !route.method().equals("GET")) {
+            throw new BadInputException(KeyedAppend.HEADER, "works only for appends; leave it out");
+        } else {
+            calls.ask(route.rpc(), request, reply, exchange::refuse);
+        }
+    }
+
+    private void stream(Exchange exchange, NodeCalls calls, ReadRequest request) {
+        RecordStream stream = new RecordStream(exchange, calls, request);
+        if (openReads >= exchange.limits().reads()) {
+            stream.onRefused(Problem.overloaded("this node serves " + openReads
+                    + " reads over HTTP, which is three quarters of http.max_connections"));
+            return;
+        }
+        openReads++;
+        exchange.onEnd(() -> openReads--);
+        stream.start();
+    }
+}

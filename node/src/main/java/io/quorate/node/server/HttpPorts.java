@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server;
+
+import static java.util.Objects.requireNonNullElse;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.prometheus.metrics.config.EscapingScheme;
+import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.http.Backend;
+import io.quorate.node.http.HttpLimits;
+import io.quorate.node.http.HttpOptions;
+import io.quorate.node.http.HttpServer;
+import io.quorate.node.metrics.NodeMetrics;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Opens the ports of {@code http.listen} and {@code metrics.listen}, and connects their server to the node. */
+final class HttpPorts implements Backend {
+    private static final Logger LOG = LoggerFactory.getLogger(HttpPorts.class);
+    private static final long VIEW_SECONDS = 2;
+    private static final int METRICS_CONNECTIONS = 64;
+    private static final Duration STOP_STEP = Duration.ofSeconds(1);
+
+    /** A read whose HTTP client has paused leaves this much in the channel. */
+    private static final int WINDOW_BYTES = 64 << 10;
+
+    /** HTTP may use half of the open files that a node reserves for connections. */
+    private static final int FILES_PER_CONNECTION = 8;
+
+    private final ServerOptions options;
+    private final int clientPort;
+    private final NodeMetrics metrics;
+    private final Supplier<CompletableFuture<ClusterView>> view;
+    private final NettyEventLoop loop;
+    private final HttpServer server;
+    private volatile OptionalInt httpPort = OptionalInt.empty();
+    private volatile OptionalInt metricsPort = OptionalInt.empty();
+
+    /** Created for the first request, so that an unused port takes no buffers. */
+    private volatile @Nullable ManagedChannel channel;
+
+    /** Scrapes at the same time share one view, so that they cannot keep the node's loop busy. HTTP loop only. */
+    private CompletableFuture<ByteString> scrape = CompletableFuture.completedFuture(ByteString.EMPTY);
+
+    /** @param view asks the node's own loop for its view of the cluster */
+    HttpPorts(
+            ServerOptions options, int clientPort, NodeMetrics metrics, Supplier<CompletableFuture<ClusterView>> view) {
+        this.options = options;
+        this.clientPort = clientPort;
+        this.metrics = metrics;
+        this.view = view;
+        String thread = "quorate-" + options.settings().nodeId() + "-http";
+        // This loop owns nothing of the log, so a bug on it need not stop the node.
+        this.loop = new NettyEventLoop(thread, bug -> LOG.error("a task of the HTTP server failed", bug));
+        int wanted = options.http().map(HttpOptions::maxConnections).orElse(METRICS_CONNECTIONS);
+        int connections = (int) Math.min(wanted, options.settings().fileRoom().files() / FILES_PER_CONNECTION);
+        this.server = new HttpServer(thread + "-io", loop, this, HttpLimits.of(connections, maxBatchBytes()));
+    }
+
+    /** @throws ServerStartException if an address cannot be listened on */
+    void open() {
+        options.http().ifPresent(http -> httpPort = bind("http", http.listen(), () -> server.open(http)));
+        options.metricsListen().ifPresent(address -> {
+            boolean shared = address.getPort() != 0
+                    && options.http()
+                            .filter(http -> http.listen().equals(address))
+                            .isPresent();
+            metricsPort = shared ? httpPort : bind("metrics", address, () -> server.openForMetrics(address));
+        });
+        server.start();
+        httpPort.ifPresent(port -> LOG.info(
+                "node {} serves HTTP on port {}", options.settings().nodeId().value(), port));
+    }
+
+    private interface Binding {
+        int open() throws IOException;
+    }
+
+    private static OptionalInt bind(String section, InetSocketAddress address, Binding binding) {
+        try {
+            return OptionalInt.of(binding.open());
+        } catch (IOException failure) {
+            throw new ServerStartException(
+                    "cannot listen on " + address.getHostString() + ":" + address.getPort() + " for " + section + ": "
+                            + requireNonNullElse(failure.getCause(), failure).getMessage()
+                            + "; stop the process that uses it or configure another " + section + ".listen",
+                    failure);
+        }
+    }
+
+    OptionalInt httpPort() {
+        return httpPort;
+    }
+
+    OptionalInt metricsPort() {
+        return metricsPort;
+    }
+
+    @Override
+    public Channel channel() {
+        ManagedChannel open = channel;
+        if (open == null) {
+            InetAddress bound = options.clientListen().getAddress();
+            InetAddress host = bound.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : bound;
+            open = loop.memory()
+                    .giveTo(NettyChannelBuilder.forAddress(new InetSocketAddress(host, clientPort)))
+                    .usePlaintext()
+                    .eventLoopGroup(loop.group())
+                    .channelType(loop.channelType())
+                    .executor(loop)
+                    .disableRetry()
+                    .flowControlWindow(WINDOW_BYTES)
+                    // The node limits its own responses.
+                    .maxInboundMessageSize(Integer.MAX_VALUE)
+                    .build();
+            channel = open;
+        }
+        return open;
+    }
+
+    @Override
+    public CompletableFuture<ByteString> metrics() {
+        if (scrape.isDone()) {
+            scrape = view.get().orTimeout(VIEW_SECONDS, TimeUnit.SECONDS).thenApplyAsync(this::format, loop);
+        }
+        return scrape;
+    }
+
+    private ByteString format(ClusterView cluster) {
+        ByteString.Output text = ByteString.newOutput();
+        try {
+            PrometheusTextFormatWriter.create()
+                    .write(text, metrics.scrape(cluster), EscapingScheme.UNDERSCORE_ESCAPING);
+        } catch (IOException impossible) {
+            throw new UncheckedIOException("writing to memory never fails", impossible);
+        }
+        return text.toByteString();
+    }
+
+    @Override
+    public int maxBatchBytes() {
+        return options.settings().maxTopicBatchBytes();
+    }
+
+    @Override
+    public String version() {
+        return ServerVersion.current();
+    }
+
+    /** Waits until the last answers of the closed client port have been passed on. Returns false on a timeout. */
+    boolean awaitAnswers(long time, TimeUnit unit) throws InterruptedException {
+        ManagedChannel open = channel;
+        if (open != null && !open.shutdown().awaitTermination(time / 2, unit)) {
+            return false;
+        }
+        CountDownLatch written = new CountDownLatch(1);
+        loop.execute(written::countDown);
+        return written.await(time / 2, unit);
+    }
+
+    void close() {
+        try {
+            server.close();
+        } catch (RuntimeException failure) {
+            LOG.warn("the HTTP server did not stop in order", failure);
+        }
+        loop.execute(() -> Optional.ofNullable(channel).ifPresent(ManagedChannel::shutdownNow));
+        loop.close(STOP_STEP);
+    }
+}

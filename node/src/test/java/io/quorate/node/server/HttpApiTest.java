@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.config.NodeConfigLoader;
+import io.quorate.node.server.HttpUser.Answer;
+import io.quorate.node.testing.FreePorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@DisplayName("Over HTTP, a node")
+@Timeout(120)
+class HttpApiTest {
+    private static final String KEY = "Idempotency-Key";
+    private static final String A_AND_B = "{'records':[{'key':'k','value':'a'},{'value':'b'}]}";
+    private static final AtomicReference<Throwable> FATAL = new AtomicReference<>();
+
+    private static QuorateServer server;
+    private static HttpUser http;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) throws Exception {
+        server = QuorateServer.start(options(directory, 0));
+        assertTrue(server.awaitReady(Duration.ofMinutes(1)));
+        http = new HttpUser(server.httpPort().orElseThrow());
+    }
+
+    /** @param httpPort 0: a free port */
+    private static ServerOptions options(Path directory, int httpPort) throws IOException {
+        List<Integer> ports = FreePorts.take(3);
+        String shared = "127.0.0.1:" + (httpPort == 0 ? ports.get(2) : httpPort);
+        List<String> settings = List.of(
+                "cluster.id=http",
+                "node.id=1",
+                "cluster.nodes=1@127.0.0.1:" + ports.get(0),
+                "client.listen=127.0.0.1:" + ports.get(1),
+                "http.listen=" + shared,
+                "metrics.listen=" + shared,
+                "log.zero_ahead_bytes=0",
+                "disk.stall_timeout_ms=1m",
+                "data.dir=" + directory);
+        return ServerOptions.of(NodeConfigLoader.load(Optional.empty(), Map.of(), settings), FATAL::set);
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+        assertNull(FATAL.get());
+    }
+
+    /** Creates a topic and returns the path of its partition. */
+    private static String create(String topic) throws Exception {
+        assertEquals(topic, http.post("/v1/topics", "{'topic':'" + topic + "'}").at("topic.name"));
+        return "/v1/topics/" + topic + "/partitions/0";
+    }
+
+    @Test
+    @DisplayName("returns text, bytes, headers, timestamps and null values as they were appended")
+    void records() throws Exception {
+        String records = create("forms") + "/records";
+        String rich = "'key':'é😀','valueBase64':'/wA=','headers':[{'name':'h','value':'<b>'}],'timestampMs':'1000'";
+        assertEquals(new Answer(200, ""), http.get(records));
+
+        assertEquals(
+                "2",
+                http.post(records, "{'records':[{" + rich + "},{'value':null}]}")
+                        .at("nextOffset"));
+
+        List<String> lines = http.get(records).body().replace('"', '\'').lines().toList();
+        assertTrue(lines.get(0).startsWith("{'offset':'0'," + rich), lines::toString);
+        assertTrue(lines.get(1).startsWith("{'offset':'1','value':null"), lines::toString);
+    }
+
+    @Test
+    @DisplayName("reads ranges, finds and trims, and refuses with the reasons of gRPC")
+    void ranges() throws Exception {
+        String partition = create("ranges");
+        http.post(partition + "/records", A_AND_B);
+
+        assertEquals(
+                List.of("a"),
+                http.get(partition + "/records?max_records=1&consistency=local").values());
+        assertEquals(
+                List.of("b"),
+                http.get(partition + "/records?offset=1&untilOffset=9").values());
+        assertEquals("0", http.get(partition + "/offset?appendTimeMs=1").at("offset"));
+        assertEquals("1", http.post(partition + "/trim", "{'beforeOffset':1}").at("lowWatermark"));
+        assertEquals("2", http.get(partition + "/tail").at("highWatermark"));
+        assertEquals("1", http.get(partition + "/records?offset=0").at("error.metadata.low_watermark"));
+        assertEquals("416 BEYOND_TAIL", http.get(partition + "/follow?offset=3").refusal());
+        assertEquals("404 UNKNOWN_PARTITION", http.get(partition + "1/records").refusal());
+    }
+
+    @Test
+    @DisplayName("takes and returns a record of nearly the batch limit, and refuses larger ones")
+    void sizes() throws Exception {
+        String records = create("sizes") + "/records";
+        String large = "x".repeat(4_100_000);
+
+        assertEquals(
+                "0",
+                http.post(records, "{'records':[{'value':'" + large + "'}]}").at("baseOffset"));
+
+        assertTrue(List.of(large).equals(http.get(records).values()));
+        for (int size : List.of(4_200_000, 5_300_000)) {
+            assertEquals(
+                    "413 RECORD_TOO_LARGE",
+                    http.post(records, "{'records':[{'value':'" + "x".repeat(size) + "'}]}")
+                            .refusal());
+        }
+    }
+
+    @Test
+    @DisplayName("appends once for each key, and refuses other records under a used key")
+    void keys() throws Exception {
+        String partition = create("keys");
+        String records = partition + "/records";
+        assertEquals("false", http.post(records, A_AND_B, KEY, "first").at("duplicate"));
+        assertEquals("2", http.post(records, A_AND_B, KEY, "second").at("baseOffset"));
+
+        Answer retry = http.post(records, A_AND_B, KEY, "first");
+
+        assertEquals("0 true", retry.at("baseOffset") + " " + retry.at("duplicate"));
+        for (String other :
+                List.of(A_AND_B.replace("'b'", "'c'"), A_AND_B.replace("'k'", "null"), A_AND_B.replace("]", ",{}]"))) {
+            assertEquals(
+                    "422 INVALID_ARGUMENT",
+                    http.post(records, other, KEY, "first").refusal());
+        }
+        assertEquals(KEY, http.post(records, "{'producerId':1}", KEY, "third").at("error.metadata.field"));
+        assertEquals(List.of("a", "b", "a", "b"), http.get(records).values());
+        http.post(partition + "/trim", "{'beforeOffset':3}");
+        assertEquals(retry, http.post(records, A_AND_B, KEY, "first"));
+    }
+
+    @Test
+    @DisplayName("honours producer ids, epochs, sequences and conditions")
+    void producers() throws Exception {
+        String records = create("producers") + "/records";
+        String first = "{'records':[{}],'producerId':5,'producerEpoch':1,'expectedNextOffset':0}";
+
+        assertEquals("false", http.post(records, first).at("duplicate"));
+        assertEquals("true", http.post(records, first).at("duplicate"));
+        assertEquals(
+                "409 OFFSET_CONFLICT",
+                http.post(records, "{'records':[{}],'expectedNextOffset':0}").refusal());
+        assertEquals(
+                "409 PRODUCER_FENCED",
+                http.post(records, "{'records':[{}],'producerId':5}").refusal());
+        assertEquals(
+                "1",
+                http.post(records, "{'records':[{}],'producerId':5,'producerEpoch':1,'baseSequence':1}")
+                        .at("baseOffset"));
+    }
+
+    @Test
+    @DisplayName("resumes after the last event, but not in a new topic of the same name")
+    void lastEventId() throws Exception {
+        String partition = create("events");
+        http.post(partition + "/records", A_AND_B);
+        String follow = partition + "/follow?offset=0&maxRecords=1";
+        String id = http.get(follow).body().replaceAll("(?s).*\nid: (\\S+).*", "$1");
+
+        assertTrue(http.get(follow, "Last-Event-ID", id).body().contains("data: {\"offset\":\"1\",\"value\":\"b\""));
+        http.ask("DELETE", "/v1/topics/events", "");
+        http.post(create("events") + "/records", A_AND_B);
+        assertEquals(
+                "404 TOPIC_RECREATED", http.get(follow, "Last-Event-ID", id).refusal());
+    }
+
+    @Test
+    @DisplayName("commits, shows and resets the offsets of a group")
+    void groups() throws Exception {
+        http.post(create("work") + "/records", A_AND_B);
+        String group = "/v1/groups/workers";
+
+        assertEquals(
+                "1",
+                http.post(group + "/offsets", "{'offsets':[{'topic':'work','offset':1}]}")
+                        .at("committed.0"));
+        assertEquals("1", http.get(group + "/offsets?topics=work").at("partitions.0.lag"));
+        assertEquals(
+                "0", http.post(group + "/reset", "{'targets':[{'start':true}]}").at("partitions.0.committed"));
+        assertEquals("2", http.get(group).at("partitions.0.lag"));
+        assertEquals("workers", http.get("/v1/groups").at("groups.0.name"));
+        assertEquals("1", http.get(group + "/coordinator").at("nodeId"));
+        assertEquals(200, http.post(group + "/leave", "{'memberId':'gone'}").status());
+        assertEquals(200, http.ask("DELETE", group, "").status());
+        assertEquals("404 UNKNOWN_GROUP", http.get(group).refusal());
+    }
+
+    @Test
+    @DisplayName("describes and changes topics and the cluster, and serves health and metrics")
+    void administration() throws Exception {
+        String partition = create("admin");
+
+        assertEquals(
+                "409 TOPIC_EXISTS", http.post("/v1/topics", "{'topic':'admin'}").refusal());
+        http.ask("PATCH", "/v1/topics/admin", "{'config':{'retentionMs':60000}}");
+        assertEquals("60000", http.get("/v1/topics/admin").at("topic.config.retentionMs"));
+        assertEquals("admin", http.get("/v1/topics").at("topics.0.name"));
+        assertEquals("NODE_STATE_UP", http.get("/v1/cluster").at("nodes.0.state"));
+        assertEquals("1", http.get("/v1/cluster/events?limit=5").at("nodeId"));
+        assertEquals(
+                200,
+                http.post("/v1/cluster/changes", "{'rebalance':{'dryRun':true}}")
+                        .status());
+        assertEquals(
+                "409 CHANGE_REFUSED", http.post(partition + "/accept-loss", "").refusal());
+        assertEquals("SERVING", http.get("/health").at("status"));
+        assertEquals("SERVING", http.get("/health/ready").at("status"));
+        assertTrue(http.get("/metrics").body().contains("quorate_node_info{"));
+    }
+
+    @Test
+    @DisplayName("does not start on a port in use, and names the key")
+    void portInUse(@TempDir Path directory) throws IOException {
+        ServerOptions taken = options(directory, server.httpPort().orElseThrow());
+
+        String message = assertThrows(ServerStartException.class, () -> QuorateServer.start(taken))
+                .getMessage();
+
+        assertTrue(message.endsWith("configure another http.listen"), message);
+    }
+}
