@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * Crowds the HTTP port of a node that has 256 MiB of heap, and prints the node's peak memory.
  *
  * <pre>
- *   mvn -pl cluster-tests -am test -Dtest=HttpCrowdTest -Dsurefire.failIfNoSpecifiedTests=false -Dcrowd=300
+ *   mvn -pl cluster-tests -am test -Dtest=HttpCrowdTest -Dsurefire.failIfNoSpecifiedTests=false \
+ *       -Dcrowd=300 -Dlive.log=INFO
  * </pre>
  */
 @Isolated

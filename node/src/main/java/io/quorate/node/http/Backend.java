@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** The node behind the HTTP server. The server calls it on the HTTP loop. */
 public interface Backend {
-    /** A channel to the node's own client port. It must run its callbacks on the HTTP loop. */
+    /** A channel to the node's own client port. It must run its socket and its callbacks on the HTTP loop. */
     Channel channel();
 
     /** The metrics in the text format of Prometheus. The future fails if the node does not answer soon. */

@@ -4,22 +4,28 @@ package io.quorate.node.http;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.v1.AppendRequest;
+import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.ReadRequest;
+import io.quorate.v1.ReadResponse;
 import io.quorate.wire.Forwarding;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Makes the gRPC calls of one exchange, one at a time. They end with the exchange. HTTP loop only. */
 final class NodeCalls {
-    static final Duration DEADLINE = Duration.ofSeconds(30);
-
+    private static final Logger LOG = LoggerFactory.getLogger(NodeCalls.class);
+    private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final long FIRST_PAUSE_MILLIS = 20;
     private static final int MAX_DOUBLINGS = 4;
 
@@ -27,12 +33,15 @@ final class NodeCalls {
     private final Exchange exchange;
     private @Nullable ClientCall<?, ?> current;
 
+    /** The number of the newest read. A cancelled one may still get bytes. */
+    private int reads;
+
     /** Failed calls since the last success, and the time of the first of them. */
     private int failures;
 
     private long failingSinceNanos;
 
-    /** @param node runs its callbacks on the HTTP loop */
+    /** @param node runs its socket and its callbacks on the HTTP loop */
     NodeCalls(Channel node, Exchange exchange) {
         this.node = node;
         this.exchange = exchange;
@@ -46,7 +55,7 @@ final class NodeCalls {
             onProgress();
             onAnswer.accept(answer);
         };
-        start(method, request, answered, end -> {
+        start(method, request, CallOptions.DEFAULT.withDeadlineAfter(DEADLINE), answered, end -> {
             Problem problem = end.orElseGet(Problem::internal);
             // A new cluster enables its features just after its first election.
             boolean early = problem.is(Reason.NO_LEADER)
@@ -58,12 +67,38 @@ final class NodeCalls {
         });
     }
 
+    /** Starts a read. {@code onBytes} gets the size of each part of a response, as gRPC takes it into its buffers. */
+    void read(
+            ReadRequest request,
+            LongConsumer onBytes,
+            Consumer<ReadResponse> onResponse,
+            Consumer<Optional<Problem>> onEnd) {
+        int number = ++reads;
+        ClientStreamTracer tracer = new ClientStreamTracer() {
+            @Override
+            public void inboundWireSize(long bytes) {
+                if (current != null && number == reads) {
+                    exchange.run(() -> onBytes.accept(bytes));
+                }
+            }
+        };
+        CallOptions options = CallOptions.DEFAULT.withStreamTracerFactory(new ClientStreamTracer.Factory() {
+            @Override
+            public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
+                return tracer;
+            }
+        });
+        start(LogServiceGrpc.getReadMethod(), request, options, onResponse, onEnd);
+    }
+
     /** Starts a call and asks for its first response. {@code onEnd} gets the refusal, if there is one. */
-    <Q, P> void start(
-            MethodDescriptor<Q, P> method, Q request, Consumer<P> onResponse, Consumer<Optional<Problem>> onEnd) {
-        boolean unary = method.getType().serverSendsOneMessage();
-        ClientCall<Q, P> call =
-                node.newCall(method, unary ? CallOptions.DEFAULT.withDeadlineAfter(DEADLINE) : CallOptions.DEFAULT);
+    private <Q, P> void start(
+            MethodDescriptor<Q, P> method,
+            Q request,
+            CallOptions options,
+            Consumer<P> onResponse,
+            Consumer<Optional<Problem>> onEnd) {
+        ClientCall<Q, P> call = node.newCall(method, options);
         boolean repeatable = exchange.request().getMethod().equals("GET")
                 || request instanceof ReadRequest
                 || (request instanceof AppendRequest append
@@ -84,10 +119,7 @@ final class NodeCalls {
                     public void onClose(Status status, Metadata trailers) {
                         if (current == call) {
                             current = null;
-                            exchange.run(() -> onEnd.accept(
-                                    status.isOk()
-                                            ? Optional.empty()
-                                            : Optional.of(Problem.of(status, trailers, repeatable))));
+                            exchange.run(() -> onEnd.accept(problemOf(status, trailers, repeatable)));
                         }
                     }
                 },
@@ -95,6 +127,13 @@ final class NodeCalls {
         call.sendMessage(request);
         call.halfClose();
         call.request(1);
+    }
+
+    private static Optional<Problem> problemOf(Status status, Metadata trailers, boolean repeatable) {
+        if (status.getCause() != null && status.getCode() != Status.Code.UNAVAILABLE) {
+            LOG.warn("a call from the HTTP server to its own node ended as {}", status.getCode(), status.getCause());
+        }
+        return status.isOk() ? Optional.empty() : Optional.of(Problem.of(status, trailers, repeatable));
     }
 
     /** Asks for one more response. Returns false if no call is open. */

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.http;
 
-import static java.util.Objects.requireNonNullElse;
-
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -51,12 +49,11 @@ record Problem(
         if (refusal.isPresent()) {
             return of(refusal.get(), Boolean.parseBoolean(trailers.get(RETRYABLE)));
         }
-        Status.Code code = status.getCode();
-        boolean passing = code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED;
-        String message = passing
-                ? "the request got no answer; a write may still take effect"
-                : requireNonNullElse(status.getDescription(), code.name());
-        return new Problem(statusOf(code), code.name(), message, Map.of(), passing && repeatable, -1);
+        // Without a reason, the node has not answered: the call has timed out, or its connection has broken.
+        Status.Code code =
+                status.getCode() == Status.Code.DEADLINE_EXCEEDED ? status.getCode() : Status.Code.UNAVAILABLE;
+        String message = "the request got no answer (" + status.getCode() + "); a write may still take effect";
+        return new Problem(statusOf(code), code.name(), message, Map.of(), repeatable, -1);
     }
 
     static Problem invalid(int status, String field, String message) {

@@ -4,7 +4,6 @@ package io.quorate.node.http;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.v1.Consistency;
-import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.ReadRecord;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
@@ -18,6 +17,11 @@ import java.util.Optional;
 final class ResumingRead {
     /** A call whose responses are not needed for this long is cancelled, because they would pile up in its buffers. */
     private static final Duration UNNEEDED = Duration.ofSeconds(1);
+
+    private static final long SMALL_BYTES = 32 << 10;
+
+    /** Only a response with a single large record exceeds this. */
+    private static final long USUAL_BYTES = 1_280 << 10;
 
     /** Gets exactly one callback for each {@link #next}. */
     interface Sink {
@@ -42,6 +46,11 @@ final class ResumingRead {
     private boolean sinkWaits;
     private boolean complete;
 
+    /** The part of the next response that has arrived, and the memory that this response is known to need. */
+    private long arrivedBytes;
+
+    private long neededBytes;
+
     ResumingRead(Exchange exchange, NodeCalls calls, ReadRequest request, Sink sink) {
         this.exchange = exchange;
         this.calls = calls;
@@ -62,6 +71,10 @@ final class ResumingRead {
             sink.onEnd();
             return;
         }
+        if (!reserve(neededBytes)) {
+            return;
+        }
+        arrivedBytes = 0;
         sinkWaits = true;
         Duration silence = exchange.limits().silence();
         timer = exchange.schedule(
@@ -69,19 +82,34 @@ final class ResumingRead {
                 () -> onFailure(Problem.unavailable("the partition's replica has been silent for " + silence.toMillis()
                         + " ms; try another node")));
         if (!calls.requestNext()) {
-            calls.start(LogServiceGrpc.getReadMethod(), rest.build(), this::onResponse, this::onCallEnded);
+            calls.read(rest.build(), this::onBytes, this::onResponse, this::onCallEnded);
         }
     }
 
-    private void onResponse(ReadResponse response) {
-        if (!exchange.client().hold(memoryFor(response))) {
-            if (rest.getLatest()) {
-                // A second "latest" would skip these records.
-                rest.setOffset(response.getNextOffset() - response.getRecordsCount());
-            }
+    /** gRPC tells the size of a response only at its end. So memory is reserved in two steps while it arrives. */
+    private void onBytes(long bytes) {
+        arrivedBytes += bytes;
+        if (arrivedBytes > SMALL_BYTES) {
+            long most = arrivedBytes > USUAL_BYTES ? exchange.limits().bodyBytes() : 2 * USUAL_BYTES;
+            reserve(Math.max(neededBytes, Math.max(most, arrivedBytes)));
+        }
+    }
+
+    /** If there is no room, the call ends, and the next one starts only when it has this much. */
+    private boolean reserve(long bytes) {
+        neededBytes = bytes;
+        boolean room = exchange.client().hold(bytes);
+        if (!room) {
             onFailure(exchange.noMemory());
+        }
+        return room;
+    }
+
+    private void onResponse(ReadResponse response) {
+        if (!reserve(memoryFor(response))) {
             return;
         }
+        neededBytes = 0;
         timer.cancel();
         timer = exchange.schedule(UNNEEDED, calls::cancel);
         sinkWaits = false;
@@ -127,6 +155,7 @@ final class ResumingRead {
     private void onFailure(Problem problem) {
         timer.cancel();
         calls.cancel();
+        exchange.client().hold(0);
         sinkWaits = false;
         if (anyReplica) {
             // The replica on this node may lag or be damaged, and the leader may be gone: ask them in turns.

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.v1.AppendResponse;
 import io.quorate.v1.Consistency;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
@@ -138,6 +139,21 @@ class RecordStreamTest {
 
         assertTrue(call.delivered.get() < 500, call.delivered::toString);
         assertFalse(assertResponse(client, 200).endsWith(LAST_CHUNK));
+    }
+
+    @Test
+    @DisplayName("stops a large response at its start if there is no memory for it, and asks again later")
+    void memory() throws Exception {
+        node = new ScriptedNode();
+        node.append("x".repeat(99_000));
+        var append = node.nextCall();
+        Socket client = node.send(READ);
+
+        node.nextCall().begin(50_000).cancelled.get();
+        append.respond(AppendResponse.getDefaultInstance());
+        node.nextCall().begin(50_000).respond(records(0, 1, "a"));
+
+        assertResponse(client, 200, "\"a\"", LAST_CHUNK);
     }
 
     @Test

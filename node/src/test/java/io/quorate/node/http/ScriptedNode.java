@@ -11,6 +11,7 @@ import com.google.protobuf.Message;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
@@ -104,10 +105,23 @@ final class ScriptedNode implements Backend, AutoCloseable {
         final AtomicInteger delivered = new AtomicInteger();
         Q request;
 
+        private final CallOptions options;
         private final List<Message> responses = new ArrayList<>();
         private Listener<P> listener;
         private StatusRuntimeException end;
         private int requested;
+
+        Call(CallOptions options) {
+            this.options = options;
+        }
+
+        /** Reports that this much of a response has arrived. */
+        Call<Q, P> begin(int bytes) {
+            ClientStreamTracer tracer =
+                    options.getStreamTracerFactories().get(0).newClientStreamTracer(null, null);
+            loop.execute(() -> tracer.inboundWireSize(bytes));
+            return this;
+        }
 
         Call<Q, P> respond(Message response) {
             loop.execute(() -> responses.add(response));
@@ -162,7 +176,7 @@ final class ScriptedNode implements Backend, AutoCloseable {
         return new Channel() {
             @Override
             public <Q, P> ClientCall<Q, P> newCall(MethodDescriptor<Q, P> method, CallOptions options) {
-                return new Call<>();
+                return new Call<>(options);
             }
 
             @Override
