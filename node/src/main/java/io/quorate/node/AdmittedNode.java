@@ -9,6 +9,7 @@ import io.quorate.node.admission.KnownPeers;
 import io.quorate.node.admission.OwnStamps;
 import io.quorate.node.admission.PeerGuard;
 import io.quorate.node.api.ClusterView.SpaceLevel;
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.coordinator.CoordinatorReplica;
 import io.quorate.node.coordinator.TopicCatalog;
@@ -484,6 +485,9 @@ final class AdmittedNode {
                 noteSettled(groupId, placement);
             });
             metadata.keepUp();
+        } else {
+            registry().topic(GroupApi.TOPIC).ifPresent(topic -> topic.partitions()
+                    .forEach(partition -> replicas.driveGrowth(partition.groupId())));
         }
     }
 

@@ -73,6 +73,11 @@ public final class CoordinatorReplica implements HostedReplica, ReplicaListener 
         Refusal redirect = replica.context()
                 .locator()
                 .elsewhere(replica.name(), replica.core().membership());
+        if (replica.isQuarantined() && replica.otherNodes().isEmpty()) {
+            return Refusal.of(
+                    Reason.CORRUPT_REPLICA,
+                    "the only replica of " + replica.name().label() + " is damaged: " + replica.failure());
+        }
         return replica.hasFailed() && redirect.reason() != Reason.NOT_LEADER
                 ? PartitionRefusals.replicaFailed(replica.name(), replica.failure())
                 : redirect;

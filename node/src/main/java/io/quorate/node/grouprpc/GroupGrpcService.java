@@ -12,8 +12,11 @@ import io.quorate.node.coordinator.GroupSettings;
 import io.quorate.node.coordinator.state.Usage;
 import io.quorate.node.rpc.Answers;
 import io.quorate.node.rpc.CallGate;
+import io.quorate.node.rpc.ErrorMapping;
 import io.quorate.node.rpc.Requests;
 import io.quorate.node.rpc.Requests.InvalidRequestException;
+import io.quorate.node.rpc.UnreadAnswers;
+import io.quorate.node.rpc.UnreadBudget;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.v1.CommitRequest;
 import io.quorate.v1.CommitResponse;
@@ -36,6 +39,7 @@ import io.quorate.v1.ResetRequest;
 import io.quorate.v1.ResetResponse;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -69,7 +73,13 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
 
     @Override
     public StreamObserver<JoinRequest> join(StreamObserver<JoinResponse> client) {
-        JoinCall call = new JoinCall(api.get(), loop, (ServerCallStreamObserver<JoinResponse>) client, streams::remove);
+        UnreadBudget.Account unread = UnreadAnswers.account();
+        JoinCall call = new JoinCall(
+                api.get().groups(),
+                loop,
+                (ServerCallStreamObserver<JoinResponse>) client,
+                bytes -> unread.admits(bytes) ? Optional.empty() : Optional.of(unread.overloaded()),
+                streams::remove);
         if (streams.size() < MAX_STREAMS) {
             streams.add(call);
         } else {
@@ -115,6 +125,12 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
 
     @Override
     public void reset(ResetRequest request, StreamObserver<ResetResponse> client) {
+        // The response can be large, and must not be refused once the reset has taken effect.
+        UnreadBudget.Account unread = UnreadAnswers.account();
+        if (!unread.admits(0)) {
+            client.onError(ErrorMapping.toStatus(unread.overloaded()));
+            return;
+        }
         serve(client, GroupResponses::reset, (groups, answer) -> groups.reset(GroupArguments.reset(request), answer));
     }
 

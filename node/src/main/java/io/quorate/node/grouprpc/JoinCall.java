@@ -3,10 +3,11 @@ package io.quorate.node.grouprpc;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupMembers;
 import io.quorate.node.api.GroupMembers.Update;
-import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
 import io.quorate.node.rpc.ErrorMapping;
 import io.quorate.node.rpc.Requests;
 import io.quorate.node.rpc.Requests.InvalidRequestException;
@@ -16,6 +17,7 @@ import io.quorate.v1.JoinResponse;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,8 +27,12 @@ import org.jspecify.annotations.Nullable;
 final class JoinCall implements StreamObserver<JoinRequest>, GroupMembers.Sink {
     private static final long HELLO_SECONDS = 10;
 
-    private final NodeApi node;
+    /** Smaller updates are sent even if the node is short of memory for responses, so that leases go on. */
+    private static final int SMALL_BYTES = 4 << 10;
+
+    private final Result<GroupApi> api;
     private final ServerCallStreamObserver<JoinResponse> client;
+    private final IntFunction<Optional<Refusal>> whyNoRoom;
     private final Consumer<JoinCall> onEnded;
     private final EventLoop.Timer helloTimeout;
 
@@ -36,9 +42,16 @@ final class JoinCall implements StreamObserver<JoinRequest>, GroupMembers.Sink {
     private boolean halfClosed;
     private boolean ended;
 
-    JoinCall(NodeApi node, EventLoop loop, ServerCallStreamObserver<JoinResponse> client, Consumer<JoinCall> onEnded) {
-        this.node = node;
+    /** @param whyNoRoom returns a refusal if the node has no memory for a response of this size */
+    JoinCall(
+            Result<GroupApi> api,
+            EventLoop loop,
+            ServerCallStreamObserver<JoinResponse> client,
+            IntFunction<Optional<Refusal>> whyNoRoom,
+            Consumer<JoinCall> onEnded) {
+        this.api = api;
         this.client = client;
+        this.whyNoRoom = whyNoRoom;
         this.onEnded = onEnded;
         this.helloTimeout = loop.schedule(TimeUnit.SECONDS.toNanos(HELLO_SECONDS), this::refuseWithoutHello);
         client.setOnCancelHandler(this::end);
@@ -54,7 +67,7 @@ final class JoinCall implements StreamObserver<JoinRequest>, GroupMembers.Sink {
             if (coordinator == null && request.hasHello()) {
                 GroupMembers.Hello hello = GroupArguments.hello(request.getHello());
                 helloTimeout.cancel();
-                node.groups().ifOkOrElse(groups -> coordinator = groups.join(hello, this), this::onRefused);
+                api.ifOkOrElse(groups -> coordinator = groups.join(hello, this), this::onRefused);
             } else if (coordinator == null) {
                 refuseWithoutHello();
             } else if (request.hasHeartbeat()) {
@@ -101,7 +114,9 @@ final class JoinCall implements StreamObserver<JoinRequest>, GroupMembers.Sink {
             JoinResponse response = GroupResponses.update(unsent.get());
             unsent = Optional.empty();
             answered = true;
-            client.onNext(response);
+            int sizeBytes = response.getSerializedSize();
+            Optional<Refusal> noRoom = sizeBytes <= SMALL_BYTES ? Optional.empty() : whyNoRoom.apply(sizeBytes);
+            noRoom.ifPresentOrElse(this::onRefused, () -> client.onNext(response));
         }
         if (!ended && answered && halfClosed) {
             end();

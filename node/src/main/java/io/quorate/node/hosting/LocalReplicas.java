@@ -436,17 +436,29 @@ public final class LocalReplicas {
      * @param settled called for each group that has committed its target membership
      */
     public void driveMembers(SettledListener settled) {
-        for (ReplicaSlot slot : slots.values()) {
-            Optional<Replica> leading =
-                    slot.replica().map(HostedReplica::replica).filter(Replica::isReadyLeader);
-            if (leading.isEmpty() || slot.wanted.placement() == 0) {
-                continue;
-            }
-            if (leading.get().hasSettledOn(slot.wanted.target())) {
-                settled.onSettled(slot.wanted.name().groupId(), slot.wanted.placement());
-            } else {
-                leading.get().changeMembership(slot.wanted.target());
-            }
+        slots.values().forEach(slot -> drive(slot, settled));
+    }
+
+    private void drive(ReplicaSlot slot, SettledListener settled) {
+        Optional<Replica> leading = slot.replica().map(HostedReplica::replica).filter(Replica::isReadyLeader);
+        if (leading.isEmpty() || slot.wanted.placement() == 0) {
+            return;
+        }
+        if (leading.get().hasSettledOn(slot.wanted.target())) {
+            settled.onSettled(slot.wanted.name().groupId(), slot.wanted.placement());
+        } else {
+            leading.get().changeMembership(slot.wanted.target());
+        }
+    }
+
+    /**
+     * Like {@link #driveMembers}, for one group that has only gained replicas. The registry takes such a placement for
+     * settled from the start, because it has no log to delete.
+     */
+    public void driveGrowth(long groupId) {
+        ReplicaSlot slot = slots.get(groupId);
+        if (slot != null) {
+            drive(slot, (settled, placement) -> {});
         }
     }
 

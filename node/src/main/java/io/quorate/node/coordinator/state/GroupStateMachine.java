@@ -159,7 +159,7 @@ public final class GroupStateMachine implements StateMachine {
     }
 
     private static Result<Effect> forget(Group group, List<Long> partitions) {
-        if (partitions.stream().anyMatch(group.owners()::containsKey)) {
+        if (partitions.stream().anyMatch(partition -> group.owners().containsKey(partition))) {
             group.generation++;
         }
         partitions.forEach(group::forget);
