@@ -32,7 +32,7 @@ class FeatureLevelTest {
         return cluster;
     }
 
-    private static PeerMessage asTheFirstRelease(PeerMessage.Status status) {
+    static PeerMessage asTheFirstRelease(PeerMessage.Status status) {
         return new PeerMessage.Status(
                 status.clientAddress(),
                 status.incarnation(),

@@ -124,6 +124,9 @@ final class VirtualNode {
         }
     }
 
+    /** Takes effect at the next start. */
+    ReplicaObserver observer = ReplicaObserver.NONE;
+
     private final NodeSettings settings;
     private final VirtualTime time;
     private final VirtualNetwork network;
@@ -180,7 +183,7 @@ final class VirtualNode {
                         process::background,
                         network.transport(id(), process),
                         prng.split(),
-                        ReplicaObserver.NONE,
+                        observer,
                         cause -> fatal = cause));
         runtime.start();
     }

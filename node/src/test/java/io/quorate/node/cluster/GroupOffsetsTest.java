@@ -1,0 +1,264 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static io.quorate.node.cluster.VirtualCluster.plain;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.EventKind;
+import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.GroupDescription.Summary;
+import io.quorate.node.api.GroupOffsets;
+import io.quorate.node.api.GroupOffsets.Target;
+import io.quorate.node.api.GroupOffsets.To;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.VirtualCluster.Answer;
+import io.quorate.node.metrics.NodeMetrics;
+import io.quorate.node.seam.PeerMessage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@DisplayName("The offsets of a consumer group")
+class GroupOffsetsTest {
+    private static final long DAY = TimeUnit.DAYS.toMillis(1);
+
+    private VirtualCluster cluster;
+    private VirtualGroup group;
+    private TopicPartition orders;
+
+    private void start(int nodes) {
+        cluster = VirtualCluster.started(nodes);
+        group = new VirtualGroup(cluster, "billing");
+        orders = cluster.topic("orders");
+    }
+
+    private Answer<GroupOffsets> reset(String topic, To to, long value, boolean dryRun) {
+        return group.ask((api, answer) -> api.reset(
+                new GroupOffsets.Reset(
+                        "billing", List.of(new Target(topic, OptionalInt.empty(), to, value)), dryRun, 0),
+                answer));
+    }
+
+    private void pass(long millis) {
+        cluster.pauseAll(millis);
+        cluster.run(3_000);
+    }
+
+    @ParameterizedTest(name = "{0} nodes")
+    @ValueSource(ints = {1, 2, 5})
+    @DisplayName("are served from the first request on, with the lag of partitions on other nodes")
+    void anyNode(int nodes) {
+        start(nodes);
+        cluster.create("spread", 5, 1, 0).value();
+        IntStream.range(0, 5)
+                .forEach(number -> cluster.append(new TopicPartition("spread", number), plain("a", "b", "c")));
+        VirtualNode asked = cluster.node(cluster.metadataLeader().id().value() % nodes + 1);
+
+        group.<List<Long>>askAt(
+                        asked,
+                        (api, answer) -> api.commit(group.commitOf(new TopicPartition("spread", 1), 2, ""), answer))
+                .value();
+        new VirtualGroup(cluster, "audit").commit(orders, 0).value();
+
+        assertEquals(
+                List.of(3L, 1L, 3L, 3L, 3L),
+                group.positions("spread").stream()
+                        .map(position -> position.lag().orElseThrow())
+                        .toList());
+        assertEquals(5, reset("", To.END, 0, false).value().partitions().size());
+        for (VirtualNode node : cluster.all()) {
+            assertEquals(
+                    List.of("audit", "billing"),
+                    group.askAt(node, GroupApi::list).value().stream()
+                            .map(Summary::name)
+                            .toList());
+        }
+    }
+
+    @Test
+    @DisplayName("are served without lag, and are not reset, while a partition has no leader")
+    void partitionDown() {
+        start(3);
+        cluster.create("single", 1, 1, 0).value();
+        TopicPartition single = new TopicPartition("single", 0);
+        group.commit(single, 4).value();
+
+        cluster.leader(single).kill();
+        cluster.run(1_500);
+
+        assertEquals(OptionalLong.empty(), group.positions("single").get(0).lag());
+        assertEquals(
+                Reason.NO_LEADER, reset("single", To.START, 0, false).refusal().reason());
+        assertEquals(4, group.committed(single));
+    }
+
+    @Test
+    @DisplayName("are reset to the start, the end, a time or an offset inside the log, but not under members")
+    void resets() {
+        start(3);
+        cluster.append(orders, plain("a", "b"));
+        cluster.run(1_000);
+        long between = cluster.currentTimeMillis() - 500;
+        cluster.append(orders, plain("c", "d"));
+        cluster.trim(orders, 1).value();
+
+        reset("orders", To.END, 0, false).value();
+        assertEquals(4, group.committed(orders));
+        reset("orders", To.START, 0, false).value();
+        assertEquals(1, group.committed(orders));
+        reset("orders", To.TIME, between, false).value();
+        assertEquals(2, group.committed(orders));
+        reset("orders", To.OFFSET, 3, false).value();
+
+        assertEquals(
+                Reason.TRIMMED, reset("orders", To.OFFSET, 0, false).refusal().reason());
+        assertEquals(
+                Reason.BEYOND_TAIL,
+                reset("orders", To.OFFSET, 5, false).refusal().reason());
+        group.join("m", "", "orders");
+        assertEquals(
+                Reason.GROUP_NOT_EMPTY,
+                reset("orders", To.END, 0, false).refusal().reason());
+        assertEquals(Reason.GROUP_NOT_EMPTY, group.delete().refusal().reason());
+        assertEquals(
+                OptionalLong.of(3),
+                reset("orders", To.START, 0, true).value().partitions().get(0).lag());
+        assertEquals(3, group.committed(orders));
+    }
+
+    @Test
+    @DisplayName("of one turn share one entry, and requests beyond the node's memory are refused")
+    void oneEntry() {
+        start(3);
+        TopicPartition withId = group.positions("orders").get(0).partition();
+        VirtualNode coordinator = group.coordinator();
+        cluster.run(200);
+        LongSupplier entries = () -> coordinator.api().view().localGroups().stream()
+                .mapToLong(ClusterView.GroupView::lastIndex)
+                .sum();
+        long before = entries.getAsLong();
+        List<Result<List<Long>>> answers = new ArrayList<>();
+
+        for (int offset = 0; offset < 7_000; offset++) {
+            VirtualGroup.api(coordinator).commit(group.commitOf(withId, offset, ""), answers::add);
+        }
+        cluster.await("all answers", () -> answers.size() == 7_000);
+
+        assertEquals(before + 1, entries.getAsLong());
+        assertTrue(answers.get(0).isRefusedAs(Reason.OVERLOADED));
+        assertTrue(group.committed(orders) > 5_000);
+    }
+
+    @Test
+    @DisplayName("are not served by a coordinator that is cut off")
+    void cutOff() {
+        start(3);
+        group.commit(orders, 1).value();
+        VirtualNode coordinator = group.coordinator();
+        long log = coordinator
+                .api()
+                .view()
+                .internalTopics()
+                .get(0)
+                .partitions()
+                .get(group.location().partition())
+                .groupId();
+
+        cluster.network()
+                .drop((node, message) -> message instanceof PeerMessage.ForGroup raft && raft.groupId() == log);
+
+        assertTrue(group.<GroupOffsets>askAt(
+                        coordinator, (api, answer) -> api.offsets("billing", List.of(), false, answer))
+                .isRefused());
+    }
+
+    @Test
+    @DisplayName("expire seven days after the last member, commit or fetch, with an event")
+    void expiry() {
+        start(3);
+        group.commit(orders, 1).value();
+        VirtualGroup.Worker member = group.join("m", "", "orders");
+        pass(30 * DAY);
+        member.leave(false);
+        pass(6 * DAY);
+        assertEquals(1, group.committed(orders));
+        pass(6 * DAY);
+        assertFalse(group.describe().isRefused());
+
+        pass(DAY + 60_000);
+
+        assertEquals(Reason.UNKNOWN_GROUP, group.describe().refusal().reason());
+        assertEquals(
+                1,
+                cluster.events(group.location().nodeId(), EventKind.GROUP_EXPIRED)
+                        .size());
+    }
+
+    @ParameterizedTest(name = "{0} nodes")
+    @ValueSource(ints = {1, 2, 3})
+    @DisplayName("do not expire because the coordinator's clock is a year behind or ahead")
+    void wrongClock(int nodes) {
+        start(nodes);
+        VirtualNode coordinator = group.coordinator();
+        coordinator.setClockAhead(-365 * DAY);
+        cluster.run(2_000);
+        group.commit(orders, 1).value();
+
+        coordinator.setClockAhead(0);
+        cluster.run(3_000);
+        coordinator.setClockAhead(365 * DAY);
+        cluster.run(3_000);
+
+        assertEquals(1, group.committed(orders));
+    }
+
+    @Test
+    @DisplayName("show in the metrics, with members, rebalances and commits")
+    void metrics() {
+        NodeMetrics metrics = new NodeMetrics("test");
+        cluster = new VirtualCluster(1);
+        cluster.node(1).observer = metrics;
+        cluster.node(1).start();
+        cluster.awaitReady();
+        group = new VirtualGroup(cluster, "billing");
+        orders = cluster.topic("orders");
+        cluster.append(orders, plain("a", "b", "c"));
+
+        group.commit(orders, 1).value();
+        group.work(1_500, group.join("m", "", "orders"));
+
+        Map<String, Double> values = new TreeMap<>();
+        for (MetricSnapshot metric : metrics.scrape(cluster.node(1).api().view())) {
+            String name = metric.getMetadata().getName();
+            if (metric instanceof GaugeSnapshot gauge) {
+                gauge.getDataPoints()
+                        .forEach(point ->
+                                values.put(name + "/" + point.getLabels().get("group"), point.getValue()));
+            } else if (metric instanceof CounterSnapshot counter) {
+                values.put(name, counter.getDataPoints().get(0).getValue());
+            }
+        }
+        assertEquals(2, values.get("quorate_group_lag_records/billing"));
+        assertEquals(1, values.get("quorate_group_members/billing"));
+        assertEquals(1, values.get("quorate_group_rebalances"));
+        assertEquals(1, values.get("quorate_group_commits"));
+    }
+}

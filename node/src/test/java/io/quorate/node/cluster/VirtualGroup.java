@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.GroupDescription;
+import io.quorate.node.api.GroupMembers;
+import io.quorate.node.api.GroupMembers.Assigned;
+import io.quorate.node.api.GroupMembers.Assignment;
+import io.quorate.node.api.GroupMembers.Heartbeat;
+import io.quorate.node.api.GroupMembers.Hello;
+import io.quorate.node.api.GroupMembers.Update;
+import io.quorate.node.api.GroupOffsets;
+import io.quorate.node.api.GroupOffsets.Commit;
+import io.quorate.node.api.GroupOffsets.Offset;
+import io.quorate.node.api.GroupOffsets.Position;
+import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.VirtualCluster.Answer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/** The clients of one consumer group in a {@link VirtualCluster}. They follow redirections, but never retry. */
+final class VirtualGroup {
+    static final int SESSION_MILLIS = 5_000;
+    static final int RELEASE_MILLIS = 2_000;
+
+    private final VirtualCluster cluster;
+    private final String name;
+
+    VirtualGroup(VirtualCluster cluster, String name) {
+        this.cluster = cluster;
+        this.name = name;
+    }
+
+    static GroupApi api(VirtualNode node) {
+        return VirtualCluster.valueOf(node.api().groups());
+    }
+
+    <T> Answer<T> askAt(VirtualNode node, BiConsumer<GroupApi, Consumer<Result<T>>> request) {
+        Answer<T> answer = new Answer<>();
+        request.accept(api(node), answer::take);
+        cluster.await("an answer about group " + name, answer::isThere);
+        return answer.isRefused() && answer.refusal().reason() == Reason.NOT_LEADER
+                ? askAt(
+                        cluster.node(
+                                Integer.parseInt(answer.refusal().metadata().get("leader_id"))),
+                        request)
+                : answer;
+    }
+
+    <T> Answer<T> ask(BiConsumer<GroupApi, Consumer<Result<T>>> request) {
+        return askAt(cluster.running().get(0), request);
+    }
+
+    GroupApi.Location location() {
+        return this.<GroupApi.Location>ask((api, answer) -> api.findCoordinator(name, answer))
+                .value();
+    }
+
+    VirtualNode coordinator() {
+        return cluster.node(location().nodeId());
+    }
+
+    /** Waits for the hand-over to the preferred leader, which would end the streams in the middle of a test. */
+    void awaitPreferredCoordinator() {
+        GroupApi.Location location = location();
+        NodeApi node = cluster.node(location.nodeId()).api();
+        cluster.await("the preferred leader", () -> {
+            ClusterView.PartitionView home = VirtualCluster.valueOf(node.topic(GroupApi.TOPIC))
+                    .partitions()
+                    .get(location.partition());
+            return home.leaderId() == home.replicas().get(0);
+        });
+    }
+
+    Commit commitOf(TopicPartition partition, long offset, String text) {
+        return new Commit(name, "", 0, List.of(new Offset(partition, offset, 0, text)));
+    }
+
+    Answer<List<Long>> commit(TopicPartition partition, long offset) {
+        return ask((api, answer) -> api.commit(commitOf(partition, offset, ""), answer));
+    }
+
+    List<Position> positions(String topic) {
+        return this.<GroupOffsets>ask((api, answer) -> api.offsets(name, List.of(topic), true, answer))
+                .value()
+                .partitions();
+    }
+
+    /** Returns -1 if the group has no offset there. */
+    long committed(TopicPartition partition) {
+        return positions(partition.topic())
+                .get(partition.partition())
+                .committed()
+                .map(GroupOffsets.Committed::offset)
+                .orElse(-1L);
+    }
+
+    Answer<GroupDescription> describe() {
+        return ask((api, answer) -> api.describe(name, answer));
+    }
+
+    Answer<Boolean> delete() {
+        return ask((api, answer) -> api.delete(name, 0, answer));
+    }
+
+    Worker join(String id, String instance, String... topics) {
+        Worker worker = new Worker(id, instance, List.of(topics));
+        worker.connect(coordinator());
+        return worker;
+    }
+
+    /** Lets time pass, in which these members send heartbeats and give up revoked partitions. */
+    void work(long millis, Worker... workers) {
+        for (long passed = 0; passed < millis; passed += 250) {
+            Arrays.stream(workers).forEach(worker -> worker.heartbeat(worker.partitions()));
+            cluster.run(250);
+        }
+    }
+
+    /** A member that acts only when the test tells it to. */
+    final class Worker implements GroupMembers.Sink {
+        final List<Assignment> assignments = new ArrayList<>();
+        Refusal refusal;
+        long leaseEndMillis;
+
+        private final String id;
+        private final String instance;
+        private final List<String> topics;
+        private final List<Long> sentMillis = new ArrayList<>();
+        private GroupMembers.Stream stream;
+
+        private Worker(String id, String instance, List<String> topics) {
+            this.id = id;
+            this.instance = instance;
+            this.topics = topics;
+        }
+
+        void connect(VirtualNode node) {
+            int before = assignments.size();
+            refusal = null;
+            sentMillis.clear();
+            sentMillis.add(cluster.nowMillis());
+            stream = api(node)
+                    .join(new Hello(name, id, topics, before > 0, instance, SESSION_MILLIS, RELEASE_MILLIS, ""), this);
+            cluster.await("an answer to the hello of " + id, () -> assignments.size() > before || refusal != null);
+        }
+
+        void disconnect() {
+            stream.close();
+        }
+
+        Assignment assignment() {
+            return assignments.get(assignments.size() - 1);
+        }
+
+        List<Assigned> partitions() {
+            return assignment().partitions();
+        }
+
+        void heartbeat(List<Assigned> held) {
+            heartbeat(assignment().generation(), held);
+        }
+
+        void heartbeat(long generation, List<Assigned> held) {
+            sentMillis.add(cluster.nowMillis());
+            stream.heartbeat(new Heartbeat(
+                    sentMillis.size() - 1,
+                    generation,
+                    held.stream().map(one -> one.partition().groupId()).toList()));
+        }
+
+        Answer<List<Long>> commit(Assigned partition, long offset) {
+            return ask((api, answer) -> api.commit(
+                    new Commit(
+                            name,
+                            id,
+                            0,
+                            List.of(new Offset(partition.partition(), offset, partition.generation(), ""))),
+                    answer));
+        }
+
+        void leave(boolean keepPartitions) {
+            VirtualGroup.this
+                    .<Boolean>ask((api, answer) -> api.leave(name, id, keepPartitions, answer))
+                    .value();
+        }
+
+        @Override
+        public void onUpdate(Update update) {
+            leaseEndMillis = sentMillis.get((int) update.acknowledged()) + update.sessionMillis();
+            update.assignment().ifPresent(assignments::add);
+        }
+
+        @Override
+        public void onRefused(Refusal why) {
+            refusal = why;
+        }
+    }
+}

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.coordinator.state;
+
+import static io.quorate.node.coordinator.state.AppliedGroups.GROUP;
+import static io.quorate.node.coordinator.state.AppliedGroups.entryOf;
+import static io.quorate.node.coordinator.state.AppliedGroups.profile;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.node.coordinator.state.Command.Cause;
+import io.quorate.node.coordinator.state.Command.Grant;
+import io.quorate.node.coordinator.state.Command.NewOffset;
+import io.quorate.node.group.StateMachine;
+import io.quorate.node.group.UnreadableLogException;
+import io.quorate.raft.log.Payload;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("The entries and snapshots of a coordinator")
+class StoredGroupsTest {
+    /** Every kind of command. They leave members, owners, offsets and a classic round behind. */
+    private static final List<Command> COMMANDS = List.of(
+            new Command.Reset("gone", List.of(new NewOffset(1, 2, 0, ""))),
+            new Command.Touch("gone"),
+            new Command.Expire("gone", 5),
+            new Command.Delete("gone", 2),
+            new Command.Join(GROUP, profile("a", "pod-1")),
+            new Command.Join(GROUP, profile("b", "pod-2")),
+            new Command.Assign(GROUP, 5, List.of(new Grant(1, "a"), new Grant(2, "a"), new Grant(300, "b")), List.of()),
+            new Command.Commit(GROUP, "a", 4, List.of(new NewOffset(1, Long.MAX_VALUE, 6, "zwölf"))),
+            new Command.Assign(GROUP, 6, List.of(), List.of(1L, 2L)),
+            new Command.Release(GROUP, "a", 7, List.of(2L)),
+            new Command.Forget(GROUP, List.of(9L)),
+            new Command.Leave(GROUP, "b", 5, Cause.RESTARTS),
+            new Command.Join(GROUP, profile("c", "pod-1")),
+            new Command.ClassicJoin(
+                    "classic",
+                    profile("k", ""),
+                    false,
+                    "consumer",
+                    List.of(new Round.Protocol("range", Payload.utf8("in")))),
+            new Command.ClassicBegin("classic", 3),
+            new Command.ClassicSync("classic", "k", 4, List.of(new Command.Share("k", Payload.utf8("out")))));
+
+    private final AppliedGroups state = new AppliedGroups(false);
+
+    private static Payload fixture(String name) throws IOException {
+        String hex = Files.readString(Path.of("src/test/resources/coordinator", name + ".hex"));
+        return Payload.wrap(HexFormat.of().parseHex(hex.replaceAll("\\s", "")));
+    }
+
+    @Test
+    @DisplayName("of version 1 keep their bytes and their meaning")
+    void versionOne() throws IOException {
+        assertEquals(fixture("entry-1"), entryOf(COMMANDS));
+        assertEquals(COMMANDS, CommandCodec.decode(fixture("entry-1")).commands());
+        state.apply(fixture("entry-1"));
+        assertEquals(fixture("snapshot-1"), state.snapshot());
+
+        state.restore(fixture("snapshot-1"));
+
+        assertEquals(fixture("snapshot-1"), state.snapshot());
+        assertEquals(new Group.Ownership("a", 6, 7), state.group().owners().get(1L));
+        assertEquals(
+                new Group.StoredOffset(Long.MAX_VALUE, "zwölf", AppliedGroups.NOW + 1, 6, 4),
+                state.group().offsets().get(1L));
+    }
+
+    @Test
+    @DisplayName("are refused as a whole if they are cut off or of a newer version")
+    void unreadable() {
+        Payload empty = state.snapshot();
+        byte[] entry = entryOf(COMMANDS).toByteArray();
+        for (int size = 0; size < entry.length; size++) {
+            Payload cut = Payload.wrap(entry, 0, size);
+            assertThrows(UnreadableLogException.class, () -> state.apply(cut));
+        }
+        entry[0]++;
+        assertThrows(UnreadableLogException.class, () -> state.apply(Payload.wrap(entry)));
+        assertEquals(empty, state.snapshot());
+
+        byte[] snapshot = empty.toByteArray();
+        snapshot[0]++;
+        assertThrows(UnreadableLogException.class, () -> state.restore(Payload.wrap(snapshot)));
+    }
+
+    @Test
+    @DisplayName("are not touched by commands after the state was frozen")
+    void frozen() {
+        state.apply(entryOf(COMMANDS));
+        Payload before = state.snapshot();
+        StateMachine.Frozen frozen = state.freeze();
+
+        state.leave("a", Cause.LEFT);
+        state.accepts(new Command.Forget(GROUP, List.of(1L)));
+
+        assertEquals(before, frozen.encode());
+    }
+}
