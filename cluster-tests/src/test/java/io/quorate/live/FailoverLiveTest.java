@@ -145,7 +145,7 @@ class FailoverLiveTest {
             QuorateProcess.Outcome explained = cluster.quorate("explain", "orders/0");
 
             assertAll(
-                    () -> assertTrue(refused.isRetriable(), refused.toString()),
+                    () -> assertTrue(refused.isTransient(), refused.toString()),
                     () -> assertEquals(3, status.exitCode(), status.toString()),
                     () -> assertTrue(status.output().contains("node 2 is down"), status.toString()),
                     () -> assertTrue(status.output().contains("node 3 is down"), status.toString()),
