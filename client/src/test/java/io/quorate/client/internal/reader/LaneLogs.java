@@ -30,6 +30,10 @@ final class LaneLogs extends LogServiceGrpc.LogServiceImplBase {
     private ByteString batch;
     private long end;
 
+    synchronized boolean allHaveCredit() {
+        return open.stream().flatMap(stream -> stream.lanes.values().stream()).allMatch(lane -> lane.credit > 0);
+    }
+
     /** Makes all logs this long, with batches of one record. */
     synchronized void grow(long records, int valueBytes) {
         RecordBatchBuilder builder = new RecordBatchBuilder(valueBytes);

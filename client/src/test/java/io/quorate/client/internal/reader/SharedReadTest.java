@@ -70,7 +70,7 @@ class SharedReadTest {
 
     /** Lets all partitions get a record at once while the consumer is not polled. */
     private void wakeUp(Consumer consumer, int valueBytes) {
-        while (!consumer.isCaughtUp()) {
+        while (!consumer.isCaughtUp() || !logs.allHaveCredit()) {
             consumer.poll(Duration.ofMillis(5));
         }
         logs.grow(1, valueBytes);
