@@ -37,6 +37,12 @@ public final class ClientHistory {
         return batch;
     }
 
+    /** Registers the bytes that the batch has in version 2. */
+    public void addVersion2(SentBatch batch, Payload bytes) {
+        batch.addVersion2(bytes);
+        batches.put(bytes, batch);
+    }
+
     /** Notes an attempt to append the batch. */
     public void onAttempt(SentBatch batch) {
         batch.attempted();
@@ -76,6 +82,14 @@ public final class ClientHistory {
                 Invariant.REFUSED_IS_NOT_IN_LOG,
                 "%s is committed as %s, but each attempt was refused",
                 batch,
+                entry);
+        long expected = batch.expectedOffset().orElse(entry.baseOffset());
+        require(
+                expected == entry.baseOffset(),
+                Invariant.CONDITION_HOLDS,
+                "%s expects offset %d, and is committed as %s",
+                batch,
+                expected,
                 entry);
         batch.committedAt(entry.index());
         if (batch.isIdempotent()) {
@@ -124,6 +138,26 @@ public final class ClientHistory {
                 entry);
         batch.acknowledgedAt(offset);
         acknowledgedUpTo.merge(batch.groupId(), entry.nextOffset(), Math::max);
+    }
+
+    /**
+     * Checks a node's answer that the log ends at {@code actual}, and not where the batch expects.
+     *
+     * @param endBefore the end of the committed log when the attempt reached the node
+     * @param endNow the end of the committed log now
+     */
+    public void onConflict(SentBatch batch, long actual, long endBefore, long endNow) {
+        require(!batch.isCommitted(), Invariant.CONFLICT_IS_TRUE, "%s is in the log, and gets a conflict", batch);
+        long expected = batch.expectedOffset().orElse(actual);
+        require(
+                actual != expected && endBefore <= actual && actual <= endNow,
+                Invariant.CONFLICT_IS_TRUE,
+                "%s expects offset %d and conflicts with %d, but the end of the committed log went from %d to %d",
+                batch,
+                expected,
+                actual,
+                endBefore,
+                endNow);
     }
 
     /** The offset after the last acknowledged record of the group. */

@@ -248,7 +248,7 @@ public final class ClusterChecker {
                 baseOffset);
         LogEntry entry = oracle.records().get(position);
         require(
-                entry.payload().equals(batch.bytes()),
+                batch.isEncodedAs(entry.payload()),
                 Invariant.ACKNOWLEDGED_IS_IN_LOG,
                 "%s is acknowledged at offset %d, but the log has %s there",
                 batch,

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.check;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.raft.log.Payload;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The history of one batch of a client. All attempts of an idempotent batch carry the same bytes. No two batches of a
- * run have the same bytes.
+ * The history of one batch of a client. All attempts carry the same records, in either version of the format. No two
+ * batches of a run have the same bytes.
  */
 public final class SentBatch {
     private static final long NONE = -1;
@@ -17,6 +21,10 @@ public final class SentBatch {
     private final long baseSequence;
     private final int recordCount;
     private final long acknowledgedBefore;
+    /** The same batch in version 2; null if its writer knows only version 1. */
+    private @Nullable Payload version2;
+
+    private OptionalLong expectedOffset = OptionalLong.empty();
     private int attemptsOpen;
     private long committedIndex = NONE;
     private long acknowledgedOffset = NONE;
@@ -45,6 +53,32 @@ public final class SentBatch {
 
     public Payload bytes() {
         return bytes;
+    }
+
+    /** A copy of the bytes for one attempt. The node takes ownership of it. */
+    public Payload copy(boolean asVersion2) {
+        return Payload.wrap((asVersion2 ? requireNonNull(version2) : bytes).toByteArray());
+    }
+
+    void addVersion2(Payload encoded) {
+        version2 = encoded;
+    }
+
+    boolean isEncodedAs(Payload encoded) {
+        return encoded.equals(bytes) || (version2 != null && encoded.equals(version2));
+    }
+
+    /** Makes the batch conditional. Call before its first attempt. */
+    public void expectOffset(long offset) {
+        expectedOffset = OptionalLong.of(offset);
+    }
+
+    public OptionalLong expectedOffset() {
+        return expectedOffset;
+    }
+
+    public int recordCount() {
+        return recordCount;
     }
 
     public boolean isAcknowledged() {

@@ -61,6 +61,9 @@ public enum RareState {
     /** A node that leads again received an append over a session of its earlier generation. */
     APPEND_OF_EARLIER_LEADERSHIP_ARRIVED,
     APPEND_REFUSED_BY_FOLLOWER,
+    APPEND_REFUSED_AS_CONFLICT,
+    CONDITIONAL_RETRY_ACKNOWLEDGED(2_000),
+    DUPLICATE_IN_OTHER_VERSION(2_000),
     APPEND_REFUSED_AS_OVERLOADED,
     APPEND_REFUSED_AS_DISK_FULL,
     APPEND_REFUSED_AS_FENCED,

@@ -73,6 +73,10 @@ public enum Invariant {
     DUPLICATE_NAMES_ORIGINAL_OFFSET,
     /** A batch that was refused as surely not appended is not in the log. */
     REFUSED_IS_NOT_IN_LOG,
+    /** A conditional batch is in the log at its expected offset, or not at all. */
+    CONDITION_HOLDS,
+    /** A conflict names an end that the committed log had during the request, and its batch is not in the log. */
+    CONFLICT_IS_TRUE,
     /** Every batch in the log was sent by a client. */
     NOTHING_FROM_NOWHERE,
     /** P3: a batch that was sent after another one had been acknowledged comes after it. */

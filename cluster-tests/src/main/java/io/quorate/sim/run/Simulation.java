@@ -60,6 +60,8 @@ public final class Simulation {
     private static final long STALL_SALT = 0x5374616C6CL;
     private static final long LINGER_SALT = 0x4C696E676572L;
     private static final int LINGERERS_IN_ONE_RUN_OF = 3;
+    private static final long RACE_SALT = 0x52616365L;
+    private static final int RACES_IN_ONE_RUN_OF = 3;
     private static final long DISK_REPLACEMENT_SALT = 0x526F6F6DL;
     private static final long PLOT_SALT = 0x506C6F744FL;
     private static final long EARLIER_SALT = 0x4561726C696572L;
@@ -138,6 +140,12 @@ public final class Simulation {
         if (lingerPrng.nextInt(LINGERERS_IN_ONE_RUN_OF) == 0
                 && !scenario.reductions().contains(Reduction.NO_PLAIN_WRITERS)) {
             workload.letWritersLinger(lingerPrng);
+        }
+        Prng racePrng = new Prng(scenario.seed() ^ RACE_SALT);
+        if (racePrng.nextInt(RACES_IN_ONE_RUN_OF) == 0
+                && scenario.plot() == Plot.NONE
+                && !scenario.reductions().contains(Reduction.NO_PLAIN_WRITERS)) {
+            workload.letWritersRace(racePrng);
         }
         DiskReplacement diskReplacement = new DiskReplacement(
                 time, nodes, checker, clients, sightings, timeline, new Prng(scenario.seed() ^ DISK_REPLACEMENT_SALT));

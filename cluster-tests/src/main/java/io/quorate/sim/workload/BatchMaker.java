@@ -6,11 +6,12 @@ import io.quorate.raft.log.Payload;
 import io.quorate.sim.check.ClientHistory;
 import io.quorate.sim.check.SentBatch;
 import io.quorate.sim.scenario.SimulationOptions.WorkloadOptions;
+import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.RecordBatchBuilder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Makes the batches of one writer, in the real format. Each record holds the writer's name and a sequence number. */
+/** Makes the batches of one writer, in the real format. Each record holds the writer's name and a number. */
 final class BatchMaker {
     private final String writer;
     private final long groupId;
@@ -19,6 +20,9 @@ final class BatchMaker {
     private final WorkloadOptions options;
     private final Prng prng;
     private long nextSequence;
+
+    /** Numbers the records. Unlike a sequence, a number is never used again. */
+    private long nextNumber;
 
     /** @param producerId 0 for a writer that is not idempotent */
     BatchMaker(
@@ -34,17 +38,28 @@ final class BatchMaker {
     SentBatch next(long timestampMillis) {
         int records = 1 + prng.nextInt(options.recordsMax());
         RecordBatchBuilder builder = new RecordBatchBuilder(256);
+        RecordBatchBuilder version2 = RecordBatchBuilder.version2(256, BatchCompressor.NONE);
         for (int i = 0; i < records; i++) {
-            builder.append(timestampMillis, null, value(nextSequence + i));
+            byte[] value = value(nextNumber++);
+            builder.append(timestampMillis, null, value);
+            version2.append(timestampMillis, null, value);
         }
         byte[] bytes = builder.build(producerId, 0, producerId == 0 ? 0 : nextSequence);
         SentBatch batch = history.create(writer, groupId, Payload.wrap(bytes), producerId, nextSequence, records);
+        if (producerId > 0) {
+            history.addVersion2(batch, Payload.wrap(version2.build(producerId, 0, nextSequence)));
+        }
         nextSequence += records;
         return batch;
     }
 
-    private byte[] value(long sequence) {
-        byte[] name = (writer + "#" + sequence).getBytes(StandardCharsets.UTF_8);
+    /** Gives the sequences of the last batch to the next one, because the partition did not take them. */
+    void takeBack(SentBatch last) {
+        nextSequence -= last.recordCount();
+    }
+
+    private byte[] value(long number) {
+        byte[] name = (writer + "#" + number).getBytes(StandardCharsets.UTF_8);
         byte[] value = Arrays.copyOf(name, name.length + prng.nextInt(options.valueBytesMax() + 1));
         Arrays.fill(value, name.length, value.length, (byte) '.');
         return value;

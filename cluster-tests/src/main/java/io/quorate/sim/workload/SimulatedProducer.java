@@ -59,6 +59,7 @@ final class SimulatedProducer {
     private final Clients clients;
     private final Prng prng;
     private final BatchMaker batches;
+    private final boolean mixesVersions;
     private final ArrayDeque<SentBatch> outstanding = new ArrayDeque<>();
     private int toMake;
     /** Whether the next batch waits for an acknowledgement. */
@@ -74,7 +75,9 @@ final class SimulatedProducer {
 
     private @Nullable Session session;
 
-    SimulatedProducer(String name, SimulatedPartition partition, Clients clients, Prng prng) {
+    /** @param mixesVersions whether each attempt draws its version of the batch format; otherwise it is 1 */
+    SimulatedProducer(String name, SimulatedPartition partition, boolean mixesVersions, Clients clients, Prng prng) {
+        this.mixesVersions = mixesVersions;
         this.name = name;
         this.partition = partition;
         this.clients = clients;
@@ -83,7 +86,7 @@ final class SimulatedProducer {
         this.batches = new BatchMaker(
                 name,
                 partition.groupId(),
-                prng.nextLong() | 1,
+                (mixesVersions ? prng.nextLong() >>> 1 : prng.nextLong()) | 1,
                 clients.checker().history(),
                 clients.options(),
                 prng.split());
@@ -164,7 +167,7 @@ final class SimulatedProducer {
         boolean first = !over.anySent;
         over.anySent = true;
         clients.checker().history().onAttempt(batch);
-        Payload copy = Payload.wrap(batch.bytes().toByteArray());
+        Payload copy = batch.copy(mixesVersions && prng.nextInt(2) == 0);
         over.port.call(api -> over.target().append(copy, new Answer(over, batch, first)));
     }
 

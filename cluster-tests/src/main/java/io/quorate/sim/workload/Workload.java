@@ -27,6 +27,7 @@ public final class Workload {
     private final List<SimulatedProducer> producers = new ArrayList<>();
     private final List<PlainWriter> plainWriters = new ArrayList<>();
     private final List<LingeringWriter> lingeringWriters = new ArrayList<>();
+    private final List<ConditionalWriter> conditionalWriters = new ArrayList<>();
     private final List<SimulatedReader> readers = new ArrayList<>();
     private final List<TailReader> tailReaders = new ArrayList<>();
     private final List<TimeLookupClient> timeLookups = new ArrayList<>();
@@ -36,6 +37,7 @@ public final class Workload {
     private final List<Mover> movers = new ArrayList<>();
     private Optional<NodeChurn> nodes = Optional.empty();
     private Optional<Prng> lingering = Optional.empty();
+    private Optional<Prng> racing = Optional.empty();
     private boolean hasProbingReaders;
     private boolean finished;
 
@@ -60,6 +62,11 @@ public final class Workload {
     /** Adds a {@link LingeringWriter} to each partition. */
     public void letWritersLinger(Prng lingerPrng) {
         lingering = Optional.of(lingerPrng);
+    }
+
+    /** Adds two {@link ConditionalWriter}s and a producer of both batch versions to each partition. */
+    public void letWritersRace(Prng racePrng) {
+        racing = Optional.of(racePrng);
     }
 
     public void start() {
@@ -97,7 +104,7 @@ public final class Workload {
     private void startClients(SimulatedPartition partition) {
         for (int i = 0; i < options.workload().producers(); i++) {
             SimulatedProducer producer =
-                    new SimulatedProducer(partition.name() + "-p" + i, partition, clients, prng.split());
+                    new SimulatedProducer(partition.name() + "-p" + i, partition, false, clients, prng.split());
             producers.add(producer);
             producer.start();
         }
@@ -106,6 +113,7 @@ public final class Workload {
             plainWriters.add(writer);
             writer.start();
         }
+        racing.ifPresent(racePrng -> startRace(partition, racePrng));
         lingering.ifPresent(lingerPrng -> {
             LingeringWriter writer =
                     new LingeringWriter(partition.name() + "-l", partition, clients, lingerPrng.split());
@@ -149,6 +157,19 @@ public final class Workload {
         startTailReader(partition.name() + "-a", partition, ReadConsistency.LINEARIZABLE_ANY_REPLICA);
     }
 
+    private void startRace(SimulatedPartition partition, Prng racePrng) {
+        SimulatedProducer producer =
+                new SimulatedProducer(partition.name() + "-v", partition, true, clients, racePrng.split());
+        producers.add(producer);
+        producer.start();
+        for (int i = 0; i < 2; i++) {
+            ConditionalWriter writer =
+                    new ConditionalWriter(partition.name() + "-c" + i, partition, clients, racePrng.split());
+            conditionalWriters.add(writer);
+            writer.start();
+        }
+    }
+
     private void addProbingReaders(SimulatedPartition partition) {
         TrueTimeLookupClient trueTimeLookup =
                 new TrueTimeLookupClient(partition, trueTime, clients, new Prng(~partition.groupId() << 1));
@@ -171,6 +192,7 @@ public final class Workload {
         producers.forEach(SimulatedProducer::finish);
         plainWriters.forEach(PlainWriter::finish);
         lingeringWriters.forEach(LingeringWriter::finish);
+        conditionalWriters.forEach(ConditionalWriter::finish);
         readers.forEach(SimulatedReader::finish);
         tailReaders.forEach(TailReader::finish);
         timeLookups.forEach(TimeLookupClient::finish);
@@ -188,6 +210,9 @@ public final class Workload {
         nodes.ifPresent(operator -> waiting.addAll(operator.unfinished()));
         creators.stream().filter(creator -> !creator.isDone()).forEach(creator -> waiting.add(creator.toString()));
         producers.stream().filter(producer -> !producer.isDone()).forEach(producer -> waiting.add(producer.toString()));
+        conditionalWriters.stream()
+                .filter(writer -> !writer.isDone())
+                .forEach(writer -> waiting.add(writer.toString()));
         return waiting;
     }
 
