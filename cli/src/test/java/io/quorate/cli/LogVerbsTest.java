@@ -17,14 +17,18 @@ import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchCompressor;
+import io.quorate.wire.Compression;
 import io.quorate.wire.RecordBatchBuilder;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -90,6 +94,53 @@ class LogVerbsTest {
         byte[] bytes = Files.readAllBytes(segment);
         bytes[SEGMENT_HEADER_BYTES + 56 + 56 + 60] ^= 1;
         Files.write(segment, bytes);
+    }
+
+    /** Appends a compressed batch of two records, whose header claims this many. */
+    private void appendVersion2(int claimed) {
+        RecordBatchBuilder builder = RecordBatchBuilder.version2(0, new BatchCompressor(Compression.ZSTD));
+        builder.append(0, null, bytes("z".repeat(2_000)));
+        builder.append(0, bytes("gone"), null);
+        byte[] batch = builder.build(0xbeef, 0, 38);
+        ByteBuffer header = ByteBuffer.wrap(batch).putInt(23, claimed - 1).putInt(57, claimed);
+        CRC32C crc = new CRC32C();
+        crc.update(batch, 21, batch.length - 21);
+        header.putInt(17, (int) crc.getValue());
+        try (DataDirectory data = DataDirectory.open(disk, directory.resolve("node"), "demo", 2, 0xabc);
+                LogStore store = open(data, 3)) {
+            store.append(List.of(new LogEntry(
+                    new EntryId(4, ENTRIES + 1), EntryType.RECORDS, 38, claimed, 21_000, Payload.wrap(batch))));
+            store.force();
+        }
+    }
+
+    @Test
+    @DisplayName("dump shows the codec, the records and the null values of a batch of version 2")
+    void version2() {
+        appendVersion2(2);
+
+        String text =
+                cli.run("log", "dump", "node", "--group", "3", "--records").out();
+        String json = cli.run("log", "dump", "node", "--group", "3", "--records", "-o", "json")
+                .out();
+
+        assertTrue(text.contains("sequence from 38, version 2, zstd of 2081 bytes\n"), text);
+        assertTrue(text.endsWith("\tkey \"gone\"\tvalue null\n"), text);
+        assertTrue(json.contains("\"version\":2,\"compression\":\"zstd\",\"uncompressedBytes\":2081}"), json);
+        assertTrue(json.endsWith("\"key\":\"gone\",\"value\":null}\n"), json);
+        assertEquals(0, cli.run("log", "verify", "node", "--records").exitCode());
+    }
+
+    @Test
+    @DisplayName("verify --records finds a batch whose checksums are right and whose records are wrong")
+    void invalidRecords() {
+        appendVersion2(3);
+
+        Ran ran = cli.run("log", "verify", "node", "--records");
+
+        assertEquals(3, ran.exitCode());
+        assertTrue(ran.out().contains("invalid batch at offset 38, and readers must skip to offset 41"), ran.out());
+        assertEquals(0, cli.run("log", "verify", "node").exitCode());
     }
 
     @Test

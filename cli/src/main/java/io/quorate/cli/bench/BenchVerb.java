@@ -18,7 +18,6 @@ import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TextOutput;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.Producer;
-import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.Reader;
@@ -51,7 +50,7 @@ import picocli.CommandLine.Parameters;
             "Exit code 1 if a record failed or --verify found anything wrong."
         })
 public final class BenchVerb extends ClientVerb {
-    private static final int MAX_RECORD_BYTES = 4 << 20;
+    private static final int DEFAULT_RECORD_BYTES = 256;
     private static final int MAX_IN_FLIGHT = 10_000_000;
     private static final long RAW_DISK_LIMIT_NANOS = 10_000_000_000L;
 
@@ -59,14 +58,19 @@ public final class BenchVerb extends ClientVerb {
     @Parameters(index = "0", arity = "0..1", paramLabel = "TOPIC[/PARTITION]")
     private @Nullable String target;
 
-    @SuppressWarnings("NullAway.Init") // picocli sets the default
     @Option(
             names = {"-s", "--record-bytes"},
             paramLabel = "SIZE",
-            defaultValue = "256",
             converter = Sizes.class,
-            description = "16 bytes to 4 MiB. Default: ${DEFAULT-VALUE}.")
-    private Integer recordBytes;
+            description = "16 bytes to 4 MiB. Default: " + DEFAULT_RECORD_BYTES + ".")
+    private @Nullable Integer recordBytes;
+
+    @Option(
+            names = "--lines",
+            paramLabel = "FILE",
+            description =
+                    "Send the lines in the first 16 MiB of FILE again and again, each after 16 bytes that identify it.")
+    private @Nullable Path lines;
 
     @Option(
             names = {"-i", "--in-flight"},
@@ -115,18 +119,8 @@ public final class BenchVerb extends ClientVerb {
             description = "Of the topic if it is created. Default: ${DEFAULT-VALUE}.")
     private int partitions;
 
-    @Option(names = "--linger", paramLabel = "DURATION", description = "How long a batch may wait for more records.")
-    private @Nullable Duration linger;
-
-    @Option(
-            names = "--batch-bytes",
-            paramLabel = "SIZE",
-            converter = Sizes.class,
-            description = "Size of a full batch.")
-    private @Nullable Integer batchBytes;
-
-    @Option(names = "--max-batches", paramLabel = "N", description = "Batches under way to one partition.")
-    private @Nullable Integer maxBatches;
+    @Mixin
+    private final BatchOptions batches = new BatchOptions();
 
     @Option(
             names = "--verify",
@@ -169,8 +163,7 @@ public final class BenchVerb extends ClientVerb {
         PartitionTarget where = partition.applyTo(PartitionTarget.parseWithoutOffset(target));
         Load load = load();
         Bootstrap bootstrap = bootstrap();
-        long runId = new SecureRandom().nextLong() | 1; // never 0
-        BenchRecord form = new BenchRecord(runId, recordBytes);
+        BenchRecord form = form();
         AckBook book = verify ? new AckBook() : null;
         Measurement measurement = new Measurement(book);
         BenchReport report;
@@ -180,8 +173,8 @@ public final class BenchVerb extends ClientVerb {
             OptionalDouble cpu = run(client, where, load, form, measurement, bootstrap);
             Optional<Verification.Result> verification =
                     book != null ? Optional.of(verify(client, topic, where, begin, form, book)) : Optional.empty();
-            List<DiskBaseline.Result> disk = rawDisk == null ? List.of() : rawDisk(measurement);
-            report = report(where, topic, measurement, cpu, verification, disk);
+            List<DiskBaseline.Result> disk = rawDisk == null ? List.of() : rawDisk(measurement, form);
+            report = report(where, topic, form, measurement, cpu, verification, disk);
         }
         if (output.isJson()) {
             terminal().println(Json.write(report.json()));
@@ -191,10 +184,22 @@ public final class BenchVerb extends ClientVerb {
         return judge(report, measurement);
     }
 
-    private Load load() {
-        if (recordBytes < BenchRecord.MIN_BYTES || recordBytes > MAX_RECORD_BYTES) {
-            throw CliException.usage("--record-bytes " + recordBytes + " is not 16 bytes to 4 MiB", "for example 1KiB");
+    private BenchRecord form() {
+        long runId = new SecureRandom().nextLong() | 1; // never 0
+        if (lines != null) {
+            if (recordBytes != null) {
+                throw CliException.usage("the lines of --lines have their own sizes", "leave out --record-bytes");
+            }
+            return BenchRecord.ofLines(runId, context.workingDirectory().resolve(lines));
         }
+        int sizeBytes = recordBytes == null ? DEFAULT_RECORD_BYTES : recordBytes;
+        if (sizeBytes < BenchRecord.MIN_BYTES || sizeBytes > BenchRecord.MAX_BYTES) {
+            throw CliException.usage("--record-bytes " + sizeBytes + " is not 16 bytes to 4 MiB", "for example 1KiB");
+        }
+        return new BenchRecord(runId, sizeBytes);
+    }
+
+    private Load load() {
         if (inFlight < 1 || inFlight > MAX_IN_FLIGHT) {
             throw CliException.usage("--in-flight " + inFlight + " is not 1 to " + MAX_IN_FLIGHT, "for example 1000");
         }
@@ -228,17 +233,9 @@ public final class BenchVerb extends ClientVerb {
             BenchRecord form,
             Measurement measurement,
             Bootstrap bootstrap) {
-        ProducerConfig defaults = ProducerConfig.DEFAULT;
-        ProducerConfig config = new ProducerConfig(
-                where.partition(),
-                linger == null ? defaults.linger() : linger,
-                batchBytes == null ? defaults.batchBytes() : batchBytes,
-                defaults.maxBufferedBytes(),
-                maxBatches == null ? defaults.maxInflightBatches() : maxBatches,
-                defaults.deliveryTimeout());
         ServerCpu[] begin = new ServerCpu[1];
         try (Progress progress = new Progress(terminal(), () -> measurement.progress(System.nanoTime()));
-                Producer producer = client.producer(where.topic(), config)) {
+                Producer producer = client.producer(where.topic(), batches.producerConfig(where))) {
             load.run(producer, form, measurement, progress, () -> begin[0] = cpuNow(bootstrap));
         }
         return begin[0] == null ? OptionalDouble.empty() : cpuNow(bootstrap).secondsSince(begin[0]);
@@ -281,8 +278,8 @@ public final class BenchVerb extends ClientVerb {
         return verification.result();
     }
 
-    private List<DiskBaseline.Result> rawDisk(Measurement measurement) {
-        long bytes = Math.max(1, measurement.measured() * recordBytes);
+    private List<DiskBaseline.Result> rawDisk(Measurement measurement, BenchRecord form) {
+        long bytes = Math.max(1, measurement.measured() * form.meanBytes());
         return new DiskBaseline(context.workingDirectory().resolve(rawDisk), 3, rawChunkBytes)
                 .run(List.of(RawWrite.values()), bytes, RAW_DISK_LIMIT_NANOS);
     }
@@ -290,6 +287,7 @@ public final class BenchVerb extends ClientVerb {
     private BenchReport report(
             PartitionTarget where,
             TopicInfo topic,
+            BenchRecord form,
             Measurement measurement,
             OptionalDouble cpu,
             Optional<Verification.Result> verification,
@@ -297,14 +295,15 @@ public final class BenchVerb extends ClientVerb {
         String spread = where.partition().isPresent()
                 ? "partition " + where.partition().getAsInt()
                 : topic.partitions().size() + (topic.partitions().size() == 1 ? " partition" : " partitions");
+        String size = String.format(
+                Locale.ROOT, " · %,d-byte records%s · ", form.meanBytes(), lines == null ? "" : " on average");
         String loop = rate > 0
                 ? String.format(Locale.ROOT, "open loop, %,.0f records/s", rate)
                 : String.format(Locale.ROOT, "closed loop, %,d in flight", inFlight);
         return new BenchReport(
                 topic.name(),
-                spread + String.format(Locale.ROOT, " · %,d-byte records · ", recordBytes) + loop + " · warm-up "
-                        + Durations.format(warmup.toNanos()),
-                recordBytes,
+                spread + size + batches.describe() + loop + " · warm-up " + Durations.format(warmup.toNanos()),
+                form.meanBytes(),
                 measurement.measured(),
                 measurement.acknowledged(),
                 measurement.failed(),

@@ -50,7 +50,7 @@ record Load(double rate, int inFlight, long records, long runNanos, long warmupN
             }
             measuredRecords += warm ? 1 : 0;
             send(producer, form, measurement, slots, sequence, due);
-            if (measurement.firstError().filter(error -> !error.isRetriable()).isPresent()) {
+            if (measurement.firstError().filter(error -> !error.isTransient()).isPresent()) {
                 break; // every further record would get the same error
             }
         }

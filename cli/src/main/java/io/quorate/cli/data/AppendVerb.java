@@ -9,6 +9,8 @@ import io.quorate.cli.base.Progress;
 import io.quorate.cli.data.LineReader.LineTooLongException;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TextOutput;
+import io.quorate.client.Admin.TopicInfo;
+import io.quorate.client.Compression;
 import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
@@ -21,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -61,6 +64,19 @@ public final class AppendVerb extends ClientVerb {
                             + " \\xHH any byte.")
     private @Nullable String keySeparator;
 
+    @Option(
+            names = "--compression",
+            paramLabel = "CODEC",
+            description = "none, lz4, zstd, snappy or gzip. Default: lz4.")
+    private Compression compression = ProducerConfig.DEFAULT.compression();
+
+    @Option(
+            names = "--expect-offset",
+            paramLabel = "OFFSET",
+            description = "Append all lines as one batch, and only if the first one gets this offset. Otherwise append"
+                    + " nothing, and exit with code 5.")
+    private @Nullable Long expectedOffset;
+
     @Mixin
     private final PartitionOption partition = new PartitionOption();
 
@@ -83,6 +99,10 @@ public final class AppendVerb extends ClientVerb {
     public Integer call() {
         PartitionTarget where = partition.applyTo(PartitionTarget.parseWithoutOffset(target));
         KeySeparator separator = keySeparator == null ? null : new KeySeparator(keySeparator);
+        if (expectedOffset != null && expectedOffset < 0) {
+            throw CliException.usage(
+                    "--expect-offset " + expectedOffset + " is negative", "an empty partition expects 0");
+        }
         files.stream().filter(file -> !file.equals(STANDARD_INPUT)).forEach(this::check);
         try {
             return append(where, separator);
@@ -101,8 +121,17 @@ public final class AppendVerb extends ClientVerb {
         Runtime.getRuntime().addShutdownHook(onInterrupt);
         try (QuorateClient client = connect()) {
             // Checked before any input is read: a misspelled topic must not consume the input.
-            client.admin().describeTopic(where.topic());
-            send(client, where, separator, ledger);
+            TopicInfo topic = client.admin().describeTopic(where.topic());
+            if (expectedOffset == null) {
+                send(client, where, separator, ledger);
+            } else {
+                ConditionalLines lines = new ConditionalLines(topic, where);
+                readRecords(separator, (record, place) -> {
+                    lines.add(record);
+                    return true;
+                });
+                lines.appendAt(expectedOffset, client, producerConfig(where), ledger);
+            }
         } finally {
             printSummary(ledger, summarised, ledger.firstError().isPresent());
         }
@@ -119,12 +148,13 @@ public final class AppendVerb extends ClientVerb {
     ProducerConfig producerConfig(PartitionTarget where) {
         ProducerConfig defaults = ProducerConfig.DEFAULT;
         return new ProducerConfig(
-                where.partition(),
-                defaults.linger(),
-                defaults.batchBytes(),
-                defaults.maxBufferedBytes(),
-                defaults.maxInflightBatches(),
-                timeout().compareTo(defaults.deliveryTimeout()) > 0 ? timeout() : defaults.deliveryTimeout());
+                        where.partition(),
+                        defaults.linger(),
+                        defaults.batchBytes(),
+                        defaults.maxBufferedBytes(),
+                        defaults.maxInflightBatches(),
+                        timeout().compareTo(defaults.deliveryTimeout()) > 0 ? timeout() : defaults.deliveryTimeout())
+                .withCompression(compression);
     }
 
     private void send(QuorateClient client, PartitionTarget where, @Nullable KeySeparator separator, AckLedger ledger)
@@ -134,42 +164,43 @@ public final class AppendVerb extends ClientVerb {
         progress = shown;
         try (shown;
                 Producer producer = client.producer(where.topic(), config)) {
-            for (String file : files) {
-                try (InputStream in = open(file)) {
-                    send(producer, separator, file, in, ledger, shown);
+            readRecords(separator, (record, place) -> {
+                if (ledger.firstError().isPresent()) {
+                    return false; // later records would be out of order
                 }
-            }
+                ledger.onSend();
+                Producer.Callback callback = (result, error) -> ledger.onCompletion(result, error, place);
+                try {
+                    producer.send(record, callback);
+                } catch (QuorateException refused) {
+                    callback.onCompletion(null, refused);
+                }
+                shown.tick();
+                return true;
+            });
             producer.flush();
         }
     }
 
-    private void send(
-            Producer producer,
-            @Nullable KeySeparator separator,
-            String file,
-            InputStream in,
-            AckLedger ledger,
-            Progress shown)
-            throws IOException {
-        LineReader lines = new LineReader(in, MAX_LINE_BYTES);
-        long number = 0;
-        for (byte[] line = lines.readLine(); line != null; line = lines.readLine()) {
-            if (ledger.firstError().isPresent()) {
-                return; // later records would be out of order
+    private interface RecordSink {
+        /** Takes a record and the description of its place in the input. Returns whether to continue. */
+        boolean accept(LogRecord record, Supplier<String> place);
+    }
+
+    private void readRecords(@Nullable KeySeparator separator, RecordSink sink) throws IOException {
+        for (String file : files) {
+            try (InputStream in = open(file)) {
+                LineReader lines = new LineReader(in, MAX_LINE_BYTES);
+                long number = 0;
+                for (byte[] line = lines.readLine(); line != null; line = lines.readLine()) {
+                    LogRecord record = separator == null ? LogRecord.of(line) : separator.split(line);
+                    long at = ++number;
+                    if (!sink.accept(
+                            lines.lastWasUnterminated() ? LineEnd.none(record) : record, () -> place(file, at))) {
+                        return;
+                    }
+                }
             }
-            LogRecord record = separator == null ? LogRecord.of(line) : separator.split(line);
-            if (lines.lastWasUnterminated()) {
-                record = LineEnd.none(record);
-            }
-            long at = ++number;
-            ledger.onSend();
-            Producer.Callback callback = (result, error) -> ledger.onCompletion(result, error, () -> place(file, at));
-            try {
-                producer.send(record, callback);
-            } catch (QuorateException refused) {
-                callback.onCompletion(null, refused);
-            }
-            shown.tick();
         }
     }
 

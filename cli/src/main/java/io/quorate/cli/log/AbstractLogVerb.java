@@ -13,6 +13,7 @@ import io.quorate.logstore.DirectoryInspection;
 import io.quorate.logstore.DirectoryInspection.Owner;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.ReadOnlyNioDisk;
+import io.quorate.wire.CodecUnavailableException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -68,6 +69,9 @@ abstract class AbstractLogVerb extends Verb {
                     e.getMessage(),
                     "the node must be stopped, and this release must not be older than the one that wrote the files",
                     e);
+        } catch (CodecUnavailableException e) {
+            throw CliException.failed(
+                    "CODEC_UNAVAILABLE", String.valueOf(e.getMessage()), "without --records, no codec is needed");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

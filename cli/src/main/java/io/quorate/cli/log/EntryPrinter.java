@@ -10,6 +10,7 @@ import io.quorate.logstore.LogInspection.StoredEntry;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
+import io.quorate.wire.Compression;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
@@ -97,7 +98,7 @@ final class EntryPrinter implements EntryVisitor {
     private void printRecords(StoredEntry entry, Payload payload) {
         try {
             RecordBatch batch = RecordBatch.of(payload.array(), payload.arrayOffset(), payload.size());
-            printHeader(entry, batch.header());
+            printHeader(entry, batch);
             RecordCursor cursor = batch.cursor();
             for (long offset = entry.baseOffset(); cursor.next(); offset++) {
                 terminal.println(format == OutputFormat.JSON ? recordJson(offset, cursor) : recordLine(offset, cursor));
@@ -111,17 +112,36 @@ final class EntryPrinter implements EntryVisitor {
         }
     }
 
-    private void printHeader(StoredEntry entry, BatchHeader header) {
+    private void printHeader(StoredEntry entry, RecordBatch batch) {
+        BatchHeader header = batch.header();
         String producer = Long.toHexString(header.producerId());
         terminal.println(
                 format == OutputFormat.JSON
                         ? Json.write(Json.object(
-                                "index", entry.index(),
-                                "producerId", producer,
-                                "producerEpoch", header.producerEpoch(),
-                                "baseSequence", header.baseSequence()))
+                                "index",
+                                entry.index(),
+                                "producerId",
+                                producer,
+                                "producerEpoch",
+                                header.producerEpoch(),
+                                "baseSequence",
+                                header.baseSequence(),
+                                "version",
+                                header.version(),
+                                "compression",
+                                header.compression().label(),
+                                "uncompressedBytes",
+                                batch.uncompressedBytes()))
                         : "\tproducer " + producer + ", epoch " + header.producerEpoch() + ", sequence from "
-                                + header.baseSequence());
+                                + header.baseSequence() + formatOf(batch));
+    }
+
+    private static String formatOf(RecordBatch batch) {
+        BatchHeader header = batch.header();
+        if (header.compression() != Compression.NONE) {
+            return ", version 2, " + header.compression().label() + " of " + batch.uncompressedBytes() + " bytes";
+        }
+        return header.version() == BatchHeader.VERSION ? "" : ", version 2";
     }
 
     private static String recordLine(long offset, RecordCursor cursor) {
@@ -129,7 +149,7 @@ final class EntryPrinter implements EntryVisitor {
         if (cursor.hasKey()) {
             line.append("\tkey ").append(TextBytes.quoted(cursor.key()));
         }
-        line.append("\tvalue ").append(TextBytes.quoted(cursor.value()));
+        line.append("\tvalue ").append(cursor.hasValue() ? TextBytes.quoted(cursor.value()) : "null");
         for (RecordHeader header : cursor.headers()) {
             line.append("\theader ").append(Json.write(header.name()));
             line.append(' ').append(TextBytes.quoted(header.value()));
@@ -142,7 +162,11 @@ final class EntryPrinter implements EntryVisitor {
         if (cursor.hasKey()) {
             TextBytes.put(record, "key", cursor.key());
         }
-        TextBytes.put(record, "value", cursor.value());
+        if (cursor.hasValue()) {
+            TextBytes.put(record, "value", cursor.value());
+        } else {
+            record.put("value", null);
+        }
         List<Object> headers = new ArrayList<>();
         for (RecordHeader header : cursor.headers()) {
             Map<String, Object> one = Json.object("name", header.name());

@@ -6,6 +6,7 @@ import io.quorate.logstore.LogInspection;
 import io.quorate.logstore.LogReport;
 import java.io.IOException;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 @Command(
         name = "verify",
@@ -15,12 +16,19 @@ import picocli.CommandLine.Command;
             "Exit code 3 if there is damage, 5 if the node is running. Normal traces of a crash are not damage."
         })
 final class VerifyVerb extends AbstractReportVerb {
+    @Option(
+            names = "--records",
+            description = "Also decompress every batch and parse its records, as a reader does. A node does neither.")
+    private boolean records;
+
     VerifyVerb(CliContext context) {
         super(context);
     }
 
     @Override
     LogReport report(LogInspection log, LogInspection.Progress progress) throws IOException {
-        return log.verify(progress);
+        LogReport report = log.verify(progress);
+        // The entries of a log that a start would refuse may have another owner or a newer format.
+        return records && report.nextStart().refusal().isEmpty() ? RecordCheck.extend(report, log) : report;
     }
 }

@@ -242,7 +242,7 @@ public final class PartitionRefusals {
         return Refusal.of(
                 Reason.FEATURE_NOT_ENABLED,
                 "batches of version 2 are accepted once all nodes of the cluster know them; send version 1, or"
-                        + " finish the upgrade (see quorate status)");
+                        + " finish the upgrade (see quorate cluster status)");
     }
 
     static Refusal offsetConflict(GroupName group, long expected, long actual) {
