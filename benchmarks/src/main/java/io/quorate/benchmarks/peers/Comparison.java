@@ -68,7 +68,7 @@ public final class Comparison {
     }
 
     /** Returns the median, with the lowest and the highest value in brackets. */
-    private static String cell(List<Figures> trials, ToDoubleFunction<Figures> figure, String format) {
+    static <T> String cell(List<T> trials, ToDoubleFunction<T> figure, String format) {
         double[] sorted = trials.stream().mapToDouble(figure).sorted().toArray();
         double median = (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
         return String.format(

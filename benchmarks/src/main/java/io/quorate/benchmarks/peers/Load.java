@@ -2,23 +2,32 @@
 package io.quorate.benchmarks.peers;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Appends records of 1 KiB and times their acknowledgements. A record that fails ends the measurement. */
+/** Appends records and times their acknowledgements. A record that fails ends the measurement. */
 final class Load {
     private static final int PATIENCE_SECONDS = 60;
 
     private final Contender.Writer writer;
-    private final byte[] record = new byte[1024];
+    private final List<byte[]> cycle;
+    private int next;
     private volatile @Nullable Exception failure;
 
+    /** Repeats one record of 1 KiB. */
     Load(Contender.Writer writer) {
+        this(writer, List.of(new byte[1024]));
+        new Random(1).nextBytes(cycle.get(0));
+    }
+
+    /** Repeats these records in their order. */
+    Load(Contender.Writer writer, List<byte[]> cycle) {
         this.writer = writer;
-        new Random(1).nextBytes(record);
+        this.cycle = cycle;
     }
 
     /** Keeps this many records unacknowledged. The time includes the wait for the last acknowledgement. */
@@ -50,6 +59,8 @@ final class Load {
     }
 
     private void append(Semaphore answered) {
+        byte[] record = cycle.get(next);
+        next = (next + 1) % cycle.size();
         writer.append(record, failed -> {
             if (failed != null) {
                 failure = failed;

@@ -2,6 +2,7 @@
 package io.quorate.benchmarks.peers;
 
 import io.quorate.client.ClientConfig;
+import io.quorate.client.Compression;
 import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
@@ -12,7 +13,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Quorate's nodes and producer with their default settings. The launcher may be that of another build. */
+/**
+ * Quorate's nodes and producer with their default settings. The launcher may be that of another build. Compression is
+ * off, as it is in Kafka's producer: the load repeats one record, which would shrink to almost nothing.
+ */
 record QuorateContender(Path launcher) implements Contender {
     @Override
     public List<String> prepare(int node, Path directory) {
@@ -28,10 +32,14 @@ record QuorateContender(Path launcher) implements Contender {
 
     @Override
     public Client connect() {
-        QuorateClient client = QuorateClient.connect(new ClientConfig(
-                Contender.bootstrap(), Duration.ofMinutes(1), Duration.ofMillis(20), Duration.ofMillis(100)));
+        QuorateClient client = QuorateClient.connect(clientConfig());
         client.admin().createTopic(TOPIC, 1, NODES);
-        return new Connected(client, client.producer(TOPIC, ProducerConfig.DEFAULT));
+        return new Connected(client, client.producer(TOPIC, ProducerConfig.DEFAULT.withCompression(Compression.NONE)));
+    }
+
+    static ClientConfig clientConfig() {
+        return new ClientConfig(
+                Contender.bootstrap(), Duration.ofMinutes(1), Duration.ofMillis(20), Duration.ofMillis(100));
     }
 
     private record Connected(QuorateClient client, Producer producer) implements Client {

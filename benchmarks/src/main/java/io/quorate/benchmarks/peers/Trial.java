@@ -36,10 +36,11 @@ final class Trial implements AutoCloseable {
         directory = Files.createTempDirectory(parent, "comparison").toAbsolutePath();
     }
 
-    Figures run(Contender contender) throws IOException, InterruptedException, ExecutionException {
+    /** Starts the nodes, and returns the {@code nanoTime} at which the first one was started. */
+    long start(Contender contender) throws IOException, InterruptedException {
         List<ProcessBuilder> commands = new ArrayList<>();
         for (int node = 1; node <= Contender.NODES; node++) {
-            Path home = Files.createDirectory(directory.resolve("node-" + node));
+            Path home = Files.createDirectory(homeOf(node));
             commands.add(new ProcessBuilder(contender.prepare(node, home))
                     .directory(home.toFile())
                     .redirectErrorStream(true)
@@ -50,6 +51,19 @@ final class Trial implements AutoCloseable {
         for (ProcessBuilder command : commands) {
             nodes.add(command.start());
         }
+        return start;
+    }
+
+    Path homeOf(int node) {
+        return directory.resolve("node-" + node);
+    }
+
+    Stream<ProcessHandle> processes() {
+        return nodes.stream().map(Process::toHandle);
+    }
+
+    Figures run(Contender contender) throws IOException, InterruptedException, ExecutionException {
+        long start = start(contender);
         try (Contender.Client client = contender.connect()) {
             Load load = new Load(client);
             load.latenciesMillis(Duration.ZERO);
@@ -68,10 +82,14 @@ final class Trial implements AutoCloseable {
         }
     }
 
+    void kill() {
+        nodes.forEach(node -> node.destroyForcibly().onExit().join());
+    }
+
     /** Kills the nodes and deletes their data. */
     @Override
     public void close() throws IOException {
-        nodes.forEach(node -> node.destroyForcibly().onExit().join());
+        kill();
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);

@@ -3,6 +3,8 @@
 /**
  * How fast is Quorate beside other logs, under the same load? Begin with {@code Comparison}, then read {@code Trial}
  * and {@code Load}. Each log is a {@code Contender}.
+ *
+ * <p>{@link io.quorate.benchmarks.peers.CodecComparison} compares the compression codecs on the same kind of cluster.
  */
 @NullMarked
 package io.quorate.benchmarks.peers;
