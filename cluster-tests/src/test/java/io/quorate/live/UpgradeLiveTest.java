@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.ReleasedBuild;
 import io.quorate.client.Admin.PartitionInfo;
+import io.quorate.client.Compression;
 import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
@@ -19,11 +20,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -184,6 +187,9 @@ class UpgradeLiveTest {
             client = connected;
             fill();
             useAs(latest, "by-todays-client");
+            MixedVersionsTopic versions = new MixedVersionsTopic(client);
+            versions.appendWithEachCodec("before");
+            versions.assertWrongOffsetIsRefused("FEATURE_NOT_ENABLED");
             Map<String, List<String>> before = contents();
             assertEquals(RECORDS - TRIMMED, before.get(FILLED.get(2).toString()).size());
             client.admin().createTopic("orders", 1, 3);
@@ -195,6 +201,9 @@ class UpgradeLiveTest {
 
                 restart(cluster.node(1), latest, load);
                 restart(cluster.node(2), latest, load);
+                versions.appendWithEachCodec("half-way");
+                versions.assertWrongOffsetIsRefused("FEATURE_NOT_ENABLED", "OFFSET_CONFLICT");
+                versions.assertIsPrinted(run(latest, "read", MixedVersionsTopic.NAME));
                 restart(cluster.node(1), released, load);
                 restart(cluster.node(1), latest, load);
 
@@ -218,6 +227,8 @@ class UpgradeLiveTest {
             LOG.info("the released client meanwhile: {}", readBench());
             assertEquals(before, contents());
             useAs(released, "by-released-client");
+            bothClientsReadBothVersions(versions);
+            stopAndFindBothVersions(cluster.node(3), versions);
             comesBackTooOld(cluster.node(3));
         } catch (AssertionError | QuorateException failure) {
             throw new AssertionError(failure.getMessage() + (cluster == null ? "" : cluster.logs()), failure);
@@ -256,9 +267,43 @@ class UpgradeLiveTest {
         }
     }
 
-    private void comesBackTooOld(LiveCluster.Node node) {
+    private void bothClientsReadBothVersions(MixedVersionsTopic versions) {
+        versions.appendWithEachCodec("after");
+        // A node rewrites this batch in several pieces.
+        versions.append("large", Compression.ZSTD, 2_500);
+        versions.assertWrongOffsetIsRefused("OFFSET_CONFLICT");
+
+        versions.assertIsPrinted(run(latest, "read", MixedVersionsTopic.NAME));
+        versions.assertIsPrinted(run(released, "read", MixedVersionsTopic.NAME));
+        assertEquals(
+                versions.valueAt(2_000) + "\n",
+                run(released, "read", MixedVersionsTopic.NAME + "/0@2000", "--limit", "1"));
+    }
+
+    private void stopAndFindBothVersions(LiveCluster.Node node, MixedVersionsTopic versions) {
         node.process().terminate();
         node.process().awaitExit(Duration.ofSeconds(30));
+
+        String dump = cluster.quorate(
+                        "log",
+                        "dump",
+                        node.data().toString(),
+                        "--group=" + versions.firstGroupId(),
+                        "--records",
+                        "-o",
+                        "json")
+                .output();
+
+        List<String> formats = Pattern.compile("\"version\":(\\d),\"compression\":\"(\\w+)")
+                .matcher(dump)
+                .results()
+                .map(batch -> batch.group(1) + " " + batch.group(2))
+                .toList();
+        assertEquals(Collections.nCopies(10, "1 none"), formats.subList(0, 10));
+        assertEquals(List.of("2 none", "2 gzip", "2 snappy", "2 lz4", "2 zstd", "2 zstd"), formats.subList(10, 16));
+    }
+
+    private void comesBackTooOld(LiveCluster.Node node) {
         node.start(released);
         String cure = "node n" + node.id() + " runs an older release: it knows features up to level 0, the cluster uses"
                 + " level 1; start it with the release that the other nodes run";
