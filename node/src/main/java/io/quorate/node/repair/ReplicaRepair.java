@@ -223,6 +223,7 @@ final class ReplicaRepair {
         lossCheck.setPeers(present);
         peers = present;
         if (peers.isEmpty()) {
+            noPeerHasEntries = true;
             pause(NO_SOURCE);
             return;
         }

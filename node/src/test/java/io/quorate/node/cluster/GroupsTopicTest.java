@@ -5,6 +5,7 @@ import static io.quorate.node.cluster.VirtualCluster.plain;
 import static io.quorate.node.cluster.VirtualCluster.refusalOf;
 import static io.quorate.node.cluster.VirtualCluster.valueOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,6 +14,7 @@ import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
@@ -24,6 +26,7 @@ import io.quorate.node.seam.PeerMessage;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
@@ -234,6 +237,29 @@ class GroupsTopicTest {
                         .get(0)
                         .groupId());
         coordinateAt(node);
+        assertEquals(5, group.committed(ORDERS));
+    }
+
+    @Test
+    @DisplayName("serves again when an operator gives up the damaged entries of its only replica")
+    void acceptedLoss() {
+        start(1);
+        fillLog(20);
+        VirtualNode node = cluster.node(1);
+        TopicPartition home = new TopicPartition(GroupApi.TOPIC, home().partition());
+        Path segment = firstSegment(node);
+        node.kill();
+        node.disk().corrupt(segment, 20_000, 0xff);
+        node.start();
+        cluster.run(3_000);
+        assertEquals(Reason.CORRUPT_REPLICA, group.describe().refusal().reason());
+
+        Answer<LostRecords> lost = new Answer<>();
+        node.api().acceptLoss(home, Set.of(), lost::take);
+        cluster.run(2_000);
+
+        assertFalse(lost.isRefused(), () -> lost.refusal().message());
+
         assertEquals(5, group.committed(ORDERS));
     }
 }
