@@ -102,8 +102,12 @@ class AbsurdRequestsTest {
         return all;
     }
 
-    /** Names an existing topic, because the node would otherwise not check the remaining fields. */
+    /** Names a group or an existing topic, because the node would otherwise not check the remaining fields. */
     private static Message named(Message prototype) {
+        FieldDescriptor group = prototype.getDescriptorForType().findFieldByName("group");
+        if (group != null) {
+            return prototype.toBuilder().setField(group, "readers").build();
+        }
         FieldDescriptor topic = prototype.getDescriptorForType().findFieldByName("topic");
         String message = prototype.getDescriptorForType().getName();
         // Creation and deletion use another name, so that the topic of the other requests stays.

@@ -14,6 +14,7 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
 import io.quorate.v1.ClusterServiceGrpc;
+import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
 import java.util.List;
@@ -26,6 +27,7 @@ import java.util.stream.Stream;
 public record AnyCall(Status status, Metadata trailers) {
     private static final List<ServiceDescriptor> SERVICES = List.of(
             LogServiceGrpc.getServiceDescriptor(),
+            GroupServiceGrpc.getServiceDescriptor(),
             TopicServiceGrpc.getServiceDescriptor(),
             ClusterServiceGrpc.getServiceDescriptor());
 

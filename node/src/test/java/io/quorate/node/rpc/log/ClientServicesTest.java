@@ -952,6 +952,8 @@ class ClientServicesTest {
             List<String> asked = new ArrayList<>();
             AnyCall.methods()
                     .filter(method -> namesTopic(AnyCall.request(method).getDescriptorForType()))
+                    // A coordinator looks its topics up itself.
+                    .filter(method -> !method.getServiceName().endsWith("GroupService"))
                     // Lanes are refused by a message instead of a status.
                     .filter(method -> !method.getBareMethodName().startsWith("Multi"))
                     .filter(method -> !changes.contains(method.getBareMethodName()))
