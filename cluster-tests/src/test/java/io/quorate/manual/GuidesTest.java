@@ -37,6 +37,8 @@ class GuidesTest {
     private static final List<String> GUIDES = List.of(
             "docs/java-client.md",
             "docs/other-clients.md",
+            "docs/consumers.md",
+            "docs/groups.md",
             "docs/http.md",
             "docs/test-kit.md",
             "docs/guarantees.md",

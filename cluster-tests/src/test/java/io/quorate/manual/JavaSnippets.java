@@ -21,6 +21,7 @@ final class JavaSnippets {
             import static java.nio.charset.StandardCharsets.UTF_8;
             import io.quorate.client.*;
             import io.quorate.client.ReaderConfig.Position;
+            import io.quorate.client.consumer.*;
             import io.quorate.testkit.*;
             import java.time.*;
             import java.util.*;

@@ -18,10 +18,11 @@ final class ResumingRead {
     /** A call whose responses are not needed for this long is cancelled, because they would pile up in its buffers. */
     private static final Duration UNNEEDED = Duration.ofSeconds(1);
 
-    private static final long SMALL_BYTES = 32 << 10;
+    /** The steps in which memory is reserved. Only a response with a single large record exceeds the last. */
+    private static final long UNCOUNTED_BYTES = 32 << 10;
 
-    /** Only a response with a single large record exceeds this. */
-    private static final long USUAL_BYTES = 1_280 << 10;
+    private static final long SMALL_BYTES = 192 << 10;
+    private static final long FULL_BYTES = 1_280 << 10;
 
     /** Gets exactly one callback for each {@link #next}. */
     interface Sink {
@@ -86,12 +87,14 @@ final class ResumingRead {
         }
     }
 
-    /** gRPC tells the size of a response only at its end. So memory is reserved in two steps while it arrives. */
+    /** gRPC tells the size of a response only at its end. So memory is reserved in steps while it arrives. */
     private void onBytes(long bytes) {
         arrivedBytes += bytes;
-        if (arrivedBytes > SMALL_BYTES) {
-            long most = arrivedBytes > USUAL_BYTES ? exchange.limits().bodyBytes() : 2 * USUAL_BYTES;
-            reserve(Math.max(neededBytes, Math.max(most, arrivedBytes)));
+        if (arrivedBytes > FULL_BYTES) {
+            reserve(Math.max(
+                    neededBytes, Math.max(arrivedBytes, exchange.limits().bodyBytes())));
+        } else if (arrivedBytes > UNCOUNTED_BYTES) {
+            reserve(Math.max(neededBytes, 2 * (arrivedBytes > SMALL_BYTES ? FULL_BYTES : SMALL_BYTES)));
         }
     }
 
