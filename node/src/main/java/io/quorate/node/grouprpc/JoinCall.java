@@ -11,6 +11,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.rpc.ErrorMapping;
 import io.quorate.node.rpc.Requests;
 import io.quorate.node.rpc.Requests.InvalidRequestException;
+import io.quorate.node.rpc.Retries;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.v1.JoinRequest;
 import io.quorate.v1.JoinResponse;
@@ -128,7 +129,8 @@ final class JoinCall implements StreamObserver<JoinRequest>, GroupMembers.Sink {
     public void onRefused(Refusal refusal) {
         if (!ended) {
             end();
-            client.onError(ErrorMapping.toStatus(refusal));
+            // The member chooses its id, so a repeated hello adds no second member.
+            client.onError(ErrorMapping.withRetryable(refusal, Retries.mayHelp(refusal, true)));
         }
     }
 

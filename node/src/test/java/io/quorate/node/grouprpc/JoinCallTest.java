@@ -3,6 +3,7 @@ package io.quorate.node.grouprpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.node.api.GroupMembers.Assigned;
@@ -90,11 +91,21 @@ class JoinCallTest {
         assertEquals(List.of(call), ended);
     }
 
+    @Test
+    @DisplayName("tells the member to repeat a hello whose outcome is unknown")
+    void unknownOutcome() {
+        call.onRefused(Refusal.of(Reason.LEADERSHIP_LOST, "the leader has changed"));
+
+        assertEquals(
+                "true", client.trailers.get(Metadata.Key.of("quorate-retryable", Metadata.ASCII_STRING_MARSHALLER)));
+    }
+
     private static final class Client extends ServerCallStreamObserver<JoinResponse> {
         final List<JoinResponse> responses = new ArrayList<>();
         boolean ready = true;
         Runnable onReady;
         Status.Code status;
+        Metadata trailers;
 
         @Override
         public void onNext(JoinResponse response) {
@@ -104,6 +115,7 @@ class JoinCallTest {
         @Override
         public void onError(Throwable refusal) {
             status = Status.fromThrowable(refusal).getCode();
+            trailers = Status.trailersFromThrowable(refusal);
         }
 
         @Override
