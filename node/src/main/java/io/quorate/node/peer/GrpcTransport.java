@@ -70,10 +70,7 @@ public final class GrpcTransport implements Transport {
     private final Prng prng;
     private final SortedMap<NodeId, PeerLink> links = new TreeMap<>();
     private final SortedMap<NodeId, String> addresses = new TreeMap<>();
-
-    /** Carry the requests of clients. Each is dialled on first use, and closed when its peer's link is lost. */
-    private final SortedMap<NodeId, ManagedChannel> forwardChannels = new TreeMap<>();
-
+    private final ForwardChannels forwardChannels;
     private final PeerReader reader;
     private final List<PeerLink> unflushed = new ArrayList<>();
 
@@ -114,6 +111,7 @@ public final class GrpcTransport implements Transport {
         this.loop = loop;
         this.network = network;
         this.prng = prng;
+        this.forwardChannels = new ForwardChannels(loop, this::dialForClients);
         this.reader = new PeerReader(loop.clock());
         this.handshake = new PeerHandshake(
                 clusterId,
@@ -163,18 +161,14 @@ public final class GrpcTransport implements Transport {
         if (closed || link == null || !link.isConnected()) {
             return Optional.empty();
         }
-        return Optional.of(
-                forwardChannels.computeIfAbsent(peer, absent -> channelTo(requireNonNull(addresses.get(peer)))
-                        .flowControlWindow(PeerChannels.WINDOW_BYTES)
-                        .maxInboundMessageSize(MAX_FORWARDED_RESPONSE_BYTES)
-                        .build()));
+        return Optional.of(forwardChannels.to(peer));
     }
 
-    private void closeForwardChannel(NodeId peer) {
-        ManagedChannel channel = forwardChannels.remove(peer);
-        if (channel != null) {
-            channel.shutdownNow();
-        }
+    private ManagedChannel dialForClients(NodeId peer) {
+        return channelTo(requireNonNull(addresses.get(peer)))
+                .flowControlWindow(PeerChannels.WINDOW_BYTES)
+                .maxInboundMessageSize(MAX_FORWARDED_RESPONSE_BYTES)
+                .build();
     }
 
     @Override
@@ -217,7 +211,7 @@ public final class GrpcTransport implements Transport {
 
     @Override
     public void forget(NodeId peer) {
-        closeForwardChannel(peer);
+        forwardChannels.close(peer);
         addresses.remove(peer);
         PeerLink link = links.remove(peer);
         if (link != null) {
@@ -236,7 +230,7 @@ public final class GrpcTransport implements Transport {
     public void close() {
         if (!closed) {
             closed = true;
-            List.copyOf(forwardChannels.keySet()).forEach(this::closeForwardChannel);
+            forwardChannels.closeAll();
             links.values().forEach(link -> link.close(Status.UNAVAILABLE.withDescription("the node is shutting down")));
         }
     }
@@ -323,6 +317,9 @@ public final class GrpcTransport implements Transport {
     }
 
     void deliver(PeerLink from, PeerMessage message) {
+        if (message instanceof PeerMessage.Status) {
+            forwardChannels.heardFrom(from.peer());
+        }
         receiver().onMessage(from.peer(), message);
     }
 
@@ -353,7 +350,7 @@ public final class GrpcTransport implements Transport {
             if (connected) {
                 receiver().onConnected(link.peer());
             } else {
-                closeForwardChannel(link.peer());
+                forwardChannels.close(link.peer());
                 receiver().onDisconnected(link.peer());
             }
         });
