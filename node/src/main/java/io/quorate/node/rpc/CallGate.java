@@ -31,6 +31,7 @@ public final class CallGate implements ServerInterceptor {
 
     private final Consumer<Throwable> onFatal;
     private volatile State state = State.STARTING;
+    private volatile Runnable onClosed = () -> {};
 
     public CallGate(Consumer<Throwable> onFatal) {
         this.onFatal = onFatal;
@@ -42,6 +43,12 @@ public final class CallGate implements ServerInterceptor {
 
     public void close() {
         state = State.CLOSED;
+        onClosed.run();
+    }
+
+    /** @param onClosed runs on the thread that closes the gate */
+    public void whenClosed(Runnable onClosed) {
+        this.onClosed = onClosed;
     }
 
     /** The refusal for a call that arrives or still runs while the node shuts down. */
@@ -96,12 +103,12 @@ public final class CallGate implements ServerInterceptor {
 
         @Override
         public void onCancel() {
-            guard(super::onCancel);
+            runCatching(super::onCancel);
         }
 
         @Override
         public void onComplete() {
-            guard(super::onComplete);
+            runCatching(super::onComplete);
         }
 
         @Override
@@ -109,10 +116,14 @@ public final class CallGate implements ServerInterceptor {
             guard(super::onReady);
         }
 
+        /** After a failure the service hears only of the call's end, so that it frees its streams and lanes. */
         private void guard(Runnable callback) {
-            if (failed) {
-                return;
+            if (!failed) {
+                runCatching(callback);
             }
+        }
+
+        private void runCatching(Runnable callback) {
             try {
                 callback.run();
             } catch (RuntimeException bug) {

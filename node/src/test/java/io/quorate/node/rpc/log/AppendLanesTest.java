@@ -22,6 +22,7 @@ import io.quorate.v1.MultiAppendRequest;
 import io.quorate.v1.MultiAppendResponse;
 import io.quorate.v1.PlainRecord;
 import io.quorate.v1.PlainRecords;
+import io.quorate.v1.ReadRequest;
 import io.quorate.v1.RefusalDetail;
 import java.util.List;
 import java.util.Optional;
@@ -264,6 +265,37 @@ class AppendLanesTest {
         assertTrue(IntStream.range(0, OpenStreams.MAX_LANES)
                 .allMatch(i -> streams.admitLane(0).isEmpty()));
         assertEquals(Reason.OVERLOADED, streams.admitLane(0).orElseThrow().reason());
+    }
+
+    @Test
+    @DisplayName("frees its lanes when a bug ends it")
+    void bug() {
+        send(open(1));
+        port.hasBug = true;
+
+        send(open(2));
+
+        assertEquals(Status.Code.INTERNAL, stream.status.getCode());
+        assertTrue(port.service.isIdle());
+    }
+
+    @Test
+    @DisplayName("is broken off, not refused, when its unread responses keep a reader waiting")
+    void brokenOff() {
+        stream.setPaused(true);
+        send(open(1), batch(1, 1, 1));
+        port.passSigns(5);
+        assertNull(stream.status);
+        var reader = new VirtualStream<>(port, LogServiceGrpc.getReadMethod());
+        reader.send(ReadRequest.newBuilder().setTopic("orders").build());
+        reader.halfClose();
+
+        assertFalse(node.reads.get(0).sink().hasRoomFor(4 * MIB));
+        port.passSigns(1);
+
+        assertEquals(Status.Code.UNAVAILABLE, stream.status.getCode());
+        assertTrue(node.reads.get(0).sink().hasRoomFor(4 * MIB));
+        reader.cancel();
     }
 
     @Test

@@ -7,7 +7,9 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptors;
 import io.grpc.Status;
+import io.quorate.node.rpc.CallGate;
 import io.quorate.node.rpc.UnreadAnswers;
 import io.quorate.node.rpc.UnreadBudget;
 import io.quorate.node.testing.TimedLoop;
@@ -15,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Assertions;
 
 /** A client's stream to the log service, without sockets and on virtual time. */
 final class VirtualStream<Q, P> extends ServerCall<Q, P> {
@@ -23,10 +26,20 @@ final class VirtualStream<Q, P> extends ServerCall<Q, P> {
         final TimedLoop loop = new TimedLoop();
         final FakeNodeApi node = new FakeNodeApi();
         final UnreadBudget unread = new UnreadBudget(4 << 20, loop);
-        final LogGrpcService service = new LogGrpcService(() -> node, loop, loop);
+        final LogGrpcService service = new LogGrpcService(this::api, loop, loop);
+        final CallGate gate = new CallGate(Assertions::fail);
+        boolean hasBug;
 
         Port() {
             node.givesSigns = true;
+            gate.open();
+        }
+
+        private FakeNodeApi api() {
+            if (hasBug) {
+                throw new IllegalStateException("a bug that the test has planted");
+            }
+            return node;
         }
 
         void passSigns(int count) {
@@ -50,8 +63,9 @@ final class VirtualStream<Q, P> extends ServerCall<Q, P> {
     VirtualStream(Port port, MethodDescriptor<Q, P> method) {
         this.port = port;
         this.method = method;
-        var handler = (ServerCallHandler<Q, P>)
-                port.service.bindService().getMethod(method.getFullMethodName()).getServerCallHandler();
+        var handler = (ServerCallHandler<Q, P>) ServerInterceptors.intercept(port.service, port.gate)
+                .getMethod(method.getFullMethodName())
+                .getServerCallHandler();
         this.listener =
                 new UnreadAnswers(port.unread, call -> Optional.empty()).interceptCall(this, new Metadata(), handler);
         port.loop.runAll();
