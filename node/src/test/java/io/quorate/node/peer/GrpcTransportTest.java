@@ -2,6 +2,7 @@
 package io.quorate.node.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -11,6 +12,7 @@ import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.quorate.internal.v1.GroupMessage;
 import io.quorate.internal.v1.Hello;
@@ -19,11 +21,13 @@ import io.quorate.internal.v1.PeerServiceGrpc;
 import io.quorate.node.rpc.CallGate;
 import io.quorate.node.rpc.GrpcServers;
 import io.quorate.node.rpc.SocketMemory;
+import io.quorate.node.rpc.guard.RequestGuard;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
 import io.quorate.node.server.NettyEventLoop;
 import io.quorate.node.testing.Await;
 import io.quorate.node.testing.FreePorts;
+import io.quorate.node.testing.RawConnection;
 import io.quorate.node.testing.RecordingObserver;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.EntryId;
@@ -39,6 +43,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -67,6 +72,7 @@ class GrpcTransportTest {
     private static final NodeId N1 = new NodeId(1);
     private static final NodeId N2 = new NodeId(2);
     private static final long GROUP = 4;
+    private static final int UNFINISHED_BYTES = 4 << 10;
 
     private final SortedMap<NodeId, String> addresses = new TreeMap<>();
     private final List<Node> nodes = new ArrayList<>();
@@ -109,15 +115,15 @@ class GrpcTransportTest {
             CallGate gate = new CallGate(fatal::set);
             gate.open();
             address = addresses.get(id);
-            server = GrpcServers.forPeers(
-                            new InetSocketAddress(
-                                    InetAddress.getLoopbackAddress(),
-                                    Integer.parseInt(address.substring(address.indexOf(':') + 1))),
-                            loop,
-                            1 << 20)
-                    .addService(ServerInterceptors.intercept(transport.service(), gate))
-                    .build()
-                    .start();
+            NettyServerBuilder builder = GrpcServers.forPeers(
+                    new InetSocketAddress(
+                            InetAddress.getLoopbackAddress(),
+                            Integer.parseInt(address.substring(address.indexOf(':') + 1))),
+                    loop,
+                    1 << 20);
+            new RequestGuard(builder, loop, loop.clock(), UNFINISHED_BYTES)
+                    .addPeerService(ServerInterceptors.intercept(transport.service(), gate));
+            server = builder.build().start();
             loop.execute(() -> transport.start(this));
             nodes.add(this);
         }
@@ -208,6 +214,29 @@ class GrpcTransportTest {
         Await.until("all messages", () -> pair[1].messages.size() == there.size());
         assertEquals(there, pair[1].messages);
         Await.until("the message back", () -> pair[0].messages.equals(List.of(heartbeat(7))));
+    }
+
+    @Test
+    @DisplayName("keeps a peer's frames outside the limits for requests")
+    void peersAreNotLimited() throws Exception {
+        Node[] pair = connectedPair();
+        List<LogEntry> entries = LongStream.rangeClosed(1, 65_535)
+                .mapToObj(index -> entry(index, 0))
+                .toList();
+        String path = "/" + PeerServiceGrpc.getReplicateMethod().getFullMethodName();
+        try (RawConnection stranger = new RawConnection(pair[0].loop, pair[1].server.getPort())) {
+            byte[] unfinished = RawConnection.message(false, UNFINISHED_BYTES, new byte[UNFINISHED_BYTES - 1]);
+            var evicted = stranger.call(path, Map.of(), unfinished, false);
+            var holder = stranger.call(path, Map.of(), unfinished, false);
+            evicted.get();
+
+            pair[0].send(
+                    N2, List.of(new PeerMessage.ForGroup(GROUP, new AppendRequest(1, new EntryId(0, 0), entries, 0))));
+
+            Await.until("the entries", () -> !pair[1].messages.isEmpty());
+            stranger.call(path, Map.of(), new byte[0], true).get();
+            assertFalse(holder.getNow(Map.of()).toString().contains("unfinished requests"), "the frame took its room");
+        }
     }
 
     @Test

@@ -34,10 +34,7 @@ import java.util.Optional;
  */
 public final class RequestGuard {
     /** Above the limits of the services, which name the field that has too many elements. */
-    private static final int MAX_CLIENT_PARTS = 1 << 16;
-
-    /** A full frame has 65,536 entries or messages, each with a few nested ones. */
-    private static final int MAX_PEER_PARTS = 1 << 19;
+    private static final int MAX_PARTS = 1 << 16;
 
     private final NettyServerBuilder server;
     private final NetworkThread network;
@@ -51,34 +48,42 @@ public final class RequestGuard {
 
     /** Adds a service to the server. The service's own interceptors see parsed requests; those of the server do not. */
     public void addService(ServerServiceDefinition service) {
-        add(service, MAX_CLIENT_PARTS);
+        add(service, false);
     }
 
-    /** As {@link #addService}, with room for the many entries in a peer's frame. */
+    /**
+     * Adds a service whose streams are guarded only until it has accepted their hello. Replication is then never
+     * scanned, refused or ended to make room. A peer has two streams, which limits their memory.
+     */
     public void addPeerService(ServerServiceDefinition service) {
-        add(service, MAX_PEER_PARTS);
+        add(service, true);
     }
 
-    private void add(ServerServiceDefinition service, int maxParts) {
+    /** Estimates the heap that the current call's last request takes. That can be many times its size on the wire. */
+    public static long requestHeapBytes() {
+        return UnfinishedRequests.upload().parsedBytes;
+    }
+
+    private void add(ServerServiceDefinition service, boolean forPeers) {
         ServiceDescriptor original = service.getServiceDescriptor();
         ServiceDescriptor.Builder descriptor =
                 ServiceDescriptor.newBuilder(original.getName()).setSchemaDescriptor(original.getSchemaDescriptor());
         List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
-        service.getMethods().forEach(method -> methods.add(guard(method, maxParts)));
+        service.getMethods().forEach(method -> methods.add(guard(method, forPeers)));
         methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
         ServerServiceDefinition.Builder guarded = ServerServiceDefinition.builder(descriptor.build());
         methods.forEach(guarded::addMethod);
         server.addService(guarded.build());
     }
 
-    private <Q, P> ServerMethodDefinition<InputStream, P> guard(ServerMethodDefinition<Q, P> method, int maxParts) {
+    private <Q, P> ServerMethodDefinition<InputStream, P> guard(ServerMethodDefinition<Q, P> method, boolean forPeers) {
         MethodDescriptor<Q, P> typed = method.getMethodDescriptor();
         return ServerMethodDefinition.create(
                 typed.toBuilder(new Unparsed(), typed.getResponseMarshaller()).build(), (raw, headers) -> {
                     TypedCall<Q, P> call = TypedCall.of(raw, typed);
                     Optional<ClientStream> stream = ClientStream.ofNewCall(raw.getAttributes(), network);
                     GuardedListener<Q> listener = new GuardedListener<>(
-                            call, method.getServerCallHandler().startCall(call, headers), maxParts);
+                            call, method.getServerCallHandler().startCall(call, headers), forPeers);
                     listener.upload.whenEvicted(refusal -> listener.refuse(refusal, stream));
                     return listener;
                 });
@@ -100,6 +105,7 @@ public final class RequestGuard {
     /** The call as its service sees it. After the guard has ended the call, it drops all that the service sends. */
     private static final class TypedCall<Q, P> extends SimpleForwardingServerCall<Q, P> {
         private final MethodDescriptor<Q, P> method;
+        private boolean answered;
         private boolean closed;
 
         private TypedCall(ServerCall<Q, P> call, MethodDescriptor<Q, P> method) {
@@ -127,6 +133,7 @@ public final class RequestGuard {
         @Override
         public void sendMessage(P message) {
             if (!closed) {
+                answered = true;
                 super.sendMessage(message);
             }
         }
@@ -145,15 +152,15 @@ public final class RequestGuard {
         private final TypedCall<Q, ?> call;
         private final PrototypeMarshaller<Q> type;
         private final boolean singleRequest;
-        private final int maxParts;
+        private final boolean forPeers;
         private ServerCall.Listener<Q> service;
 
-        private GuardedListener(TypedCall<Q, ?> call, ServerCall.Listener<Q> service, int maxParts) {
+        private GuardedListener(TypedCall<Q, ?> call, ServerCall.Listener<Q> service, boolean forPeers) {
             this.call = call;
             this.type = (PrototypeMarshaller<Q>) call.method.getRequestMarshaller();
             this.singleRequest = call.method.getType().clientSendsOneMessage();
             this.service = service;
-            this.maxParts = maxParts;
+            this.forPeers = forPeers;
         }
 
         @Override
@@ -162,14 +169,26 @@ public final class RequestGuard {
             if (call.closed) {
                 return;
             }
+            if (isAcceptedPeer()) {
+                service.onMessage(type.parse(stream));
+                return;
+            }
             try {
-                RequestParser parser = new RequestParser(maxParts);
+                RequestParser parser = new RequestParser(MAX_PARTS);
                 InputStream bytes = stream instanceof KnownLength ? stream : inflation.inflate(stream, wireBytes);
                 Message request = parser.parse((Message) requireNonNull(type.getMessagePrototype()), bytes);
+                upload.parsedBytes = parser.heapBytes();
                 service.onMessage(type.getMessageClass().cast(request));
+                if (isAcceptedPeer()) {
+                    upload.close();
+                }
             } catch (InvalidRequestException invalid) {
                 refuse(invalid.refusal(), Optional.empty());
             }
+        }
+
+        private boolean isAcceptedPeer() {
+            return forPeers && call.answered && !call.closed;
         }
 
         /**

@@ -24,8 +24,12 @@ final class RequestParser {
     /** An unknown field takes more memory than a known one. Beyond this many, they are dropped instead of kept. */
     private static final int MAX_UNKNOWN_FIELDS = 256;
 
+    /** The heap of a parsed part or an unknown field, about that of a record with a key and a value. */
+    private static final int OBJECT_BYTES = 128;
+
     private final int maxParts;
     private final MessageParts counted;
+    private long arrayBytes;
 
     RequestParser(int maxParts) {
         this.maxParts = maxParts;
@@ -43,6 +47,12 @@ final class RequestParser {
                     "request",
                     "not a valid " + prototype.getDescriptorForType().getFullName() + ": " + malformed.getMessage());
         }
+    }
+
+    /** Estimates the heap that the parsed request keeps alive. */
+    long heapBytes() {
+        long objects = (long) counted.parts() + Math.min(counted.unknownFields(), MAX_UNKNOWN_FIELDS);
+        return arrayBytes + objects * OBJECT_BYTES;
     }
 
     /**
@@ -68,6 +78,7 @@ final class RequestParser {
     }
 
     private Message parseArray(Message prototype, byte[] array) throws IOException, InvalidRequestException {
+        arrayBytes += array.length;
         counted.scan(array, prototype.getDescriptorForType());
         if (counted.parts() > maxParts) {
             throw new InvalidRequestException(

@@ -60,6 +60,9 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
 
     /** The bytes that one call has received and that its service has not got yet. */
     final class Upload extends ServerStreamTracer {
+        /** The heap of the last request that the service has got. It does not count towards the limit. */
+        long parsedBytes;
+
         private Consumer<Refusal> end = refusal -> {};
         private long heldBytes;
         private boolean closed;
