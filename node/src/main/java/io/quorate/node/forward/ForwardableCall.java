@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.forward;
 
-import com.google.protobuf.MessageLite;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -12,6 +11,7 @@ import io.grpc.Status;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.rpc.ErrorMapping;
+import io.quorate.node.rpc.guard.RequestGuard;
 import io.quorate.v1.ReadRequest;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -72,9 +72,10 @@ final class ForwardableCall<Q, P> extends SimpleForwardingServerCall<Q, P> {
     }
 
     private void hold() {
-        if (request instanceof MessageLite message) {
-            if (requestBytes.take(message.getSerializedSize())) {
-                heldBytes = message.getSerializedSize();
+        if (request != null) {
+            long bytes = RequestGuard.requestHeapBytes();
+            if (requestBytes.take(bytes)) {
+                heldBytes = bytes;
             } else {
                 request = null;
                 overBudget = true;

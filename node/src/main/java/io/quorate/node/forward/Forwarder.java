@@ -12,12 +12,16 @@ import io.grpc.ServerInterceptor;
 import io.grpc.StatusRuntimeException;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.rpc.CallGate;
 import io.quorate.node.rpc.ErrorMapping;
 import io.quorate.node.rpc.GrpcServers;
 import io.quorate.node.rpc.UnreadBudget;
 import io.quorate.raft.log.NodeId;
 import io.quorate.wire.Forwarding;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Lets a client use any node. If a service refuses a request as NOT_LEADER, this interceptor sends the request to the
@@ -42,6 +46,7 @@ public final class Forwarder implements ServerInterceptor {
     private final ForwardBudget requestBytes = new ForwardBudget(MAX_REQUEST_BYTES, "bytes of requests");
     private final ForwardBudget unaryCalls = new ForwardBudget(MAX_UNARY_CALLS, "requests");
     private final ForwardBudget reads = new ForwardBudget(MAX_READS, "reads");
+    private final Set<Hop<?, ?>> hops = new LinkedHashSet<>();
 
     public Forwarder(String clusterId, PeerChannels peers, UnreadBudget unread) {
         this.clusterId = clusterId;
@@ -65,6 +70,11 @@ public final class Forwarder implements ServerInterceptor {
         return new ForwardableCall<>(call, this, requestBytes, always).start(headers, next);
     }
 
+    /** Ends the forwarded reads, which would otherwise hold up the node's stop for its whole grace period. */
+    public void shutDown() {
+        List.copyOf(hops).forEach(hop -> hop.endRead(CallGate.shuttingDown()));
+    }
+
     /** Starts the call to the leader that the refusal names. If that is impossible, it refuses the client's call. */
     <Q, P> Optional<Hop<Q, P>> hopFor(ServerCall<Q, P> client, Q request, Refusal notLeader, Context context) {
         NodeId leader = new NodeId(Integer.parseInt(notLeader.metadata().get("leader_id")));
@@ -85,7 +95,11 @@ public final class Forwarder implements ServerInterceptor {
         Context previous = context.attach();
         try {
             ClientCall<Q, P> toLeader = channel.get().newCall(client.getMethodDescriptor(), CallOptions.DEFAULT);
-            Hop<Q, P> hop = new Hop<>(client, toLeader, request, notLeader, unread, () -> calls.giveBack(1));
+            Hop<Q, P> hop = new Hop<>(client, toLeader, request, notLeader, unread, ended -> {
+                calls.giveBack(1);
+                hops.remove(ended);
+            });
+            hops.add(hop);
             hop.start(new Addressee(clusterId, leader));
             return Optional.of(hop);
         } finally {

@@ -13,6 +13,7 @@ import io.quorate.node.rpc.ErrorMapping;
 import io.quorate.node.rpc.UnreadAnswers;
 import io.quorate.node.rpc.UnreadBudget;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Sends one request to the leader and relays the answer. It asks for the next response only when the client has read
@@ -30,7 +31,7 @@ final class Hop<Q, P> extends ClientCall.Listener<P> {
     private final Refusal notLeader;
     private final UnreadBudget budget;
     private final UnreadBudget.Account unread = UnreadAnswers.account();
-    private final Runnable onEnded;
+    private final Consumer<Hop<?, ?>> onEnded;
     private final boolean unary;
 
     /** Whether a response was asked for and has not arrived. */
@@ -46,7 +47,7 @@ final class Hop<Q, P> extends ClientCall.Listener<P> {
             Q request,
             Refusal notLeader,
             UnreadBudget budget,
-            Runnable onEnded) {
+            Consumer<Hop<?, ?>> onEnded) {
         this.client = client;
         this.leader = leader;
         this.request = request;
@@ -87,9 +88,7 @@ final class Hop<Q, P> extends ClientCall.Listener<P> {
             return;
         }
         if (!unary && !unread.admits(UnreadAnswers.footprint(((MessageLite) response).getSerializedSize()))) {
-            ended = true;
-            refuse(budget.refusal());
-            leader.cancel("no memory for the response", null);
+            endRead(budget.refusal());
             return;
         }
         if (!responded) {
@@ -100,9 +99,18 @@ final class Hop<Q, P> extends ClientCall.Listener<P> {
         pull();
     }
 
+    /** Ends a read at once. A unary call goes on, because its client needs the outcome. */
+    void endRead(Refusal refusal) {
+        if (!unary && !ended) {
+            ended = true;
+            refuse(refusal);
+            leader.cancel(refusal.message(), null);
+        }
+    }
+
     @Override
     public void onClose(Status status, Metadata trailers) {
-        onEnded.run();
+        onEnded.accept(this);
         if (ended) {
             return;
         }

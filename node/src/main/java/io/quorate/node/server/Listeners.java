@@ -24,16 +24,20 @@ import java.util.List;
 
 /** Opens the two gRPC ports of a node with their services. */
 final class Listeners {
-    /** Off-heap memory for the requests that are still arriving. Each port has its own, so clients cannot take the peers'. */
-    private static final long UNFINISHED_CLIENT_BYTES = 128 << 20;
+    /**
+     * Off-heap memory for the requests that are still arriving, on each port. With the default limit of unread
+     * responses, both fit into the 256 MiB of a development node.
+     */
+    private static final long MIN_UNFINISHED_CLIENT_BYTES = 64 << 20;
 
-    private static final long UNFINISHED_PEER_BYTES = 64 << 20;
+    private static final long UNFINISHED_PEER_BYTES = 32 << 20;
 
     private final ServerOptions options;
     private final NodeSettings settings;
     private final NettyEventLoop loop;
     private final GrpcTransport transport;
     private final UnreadBudget unread;
+    private final Forwarder forwarder;
 
     /** The services for clients, behind their gate. The peer port has them too, for forwarded requests. */
     private final List<ServerServiceDefinition> services;
@@ -50,6 +54,8 @@ final class Listeners {
         this.loop = loop;
         this.transport = transport;
         this.unread = unread;
+        this.forwarder = new Forwarder(settings.clusterId(), transport::forwardChannel, unread);
+        clientGate.whenClosed(() -> loop.execute(forwarder::shutDown));
         this.services = services.stream()
                 .map(service -> ServerInterceptors.intercept(service, clientGate))
                 .toList();
@@ -59,8 +65,8 @@ final class Listeners {
     Server openForClients(HealthReporter health) {
         InetSocketAddress address = options.clientListen();
         NettyServerBuilder server = GrpcServers.forClients(address, loop, settings.maxTopicBatchBytes(), unread);
-        RequestGuard guard = new RequestGuard(server, loop, loop.clock(), UNFINISHED_CLIENT_BYTES);
-        Forwarder forwarder = new Forwarder(settings.clusterId(), transport::forwardChannel, unread);
+        long unfinishedBytes = Math.max(MIN_UNFINISHED_CLIENT_BYTES, settings.maxInflightBytes());
+        RequestGuard guard = new RequestGuard(server, loop, loop.clock(), unfinishedBytes);
         services.forEach(service -> guard.addService(ServerInterceptors.intercept(service, forwarder)));
         guard.addService(health.service().bindService());
         guard.addService(ProtoReflectionServiceV1.newInstance().bindService());

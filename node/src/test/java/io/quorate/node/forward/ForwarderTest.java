@@ -16,6 +16,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -24,6 +25,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.rpc.ErrorMapping;
 import io.quorate.node.rpc.GrpcServers;
 import io.quorate.node.rpc.UnreadBudget;
+import io.quorate.node.rpc.guard.RequestGuard;
 import io.quorate.node.server.NettyEventLoop;
 import io.quorate.node.testing.Await;
 import io.quorate.raft.log.NodeId;
@@ -32,6 +34,8 @@ import io.quorate.v1.AppendResponse;
 import io.quorate.v1.GetTailRequest;
 import io.quorate.v1.GetTailResponse;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.PlainRecord;
+import io.quorate.v1.PlainRecords;
 import io.quorate.v1.ReadBatch;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
@@ -41,6 +45,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -76,13 +81,15 @@ class ForwarderTest {
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final Leader leader = new Leader();
     private volatile Optional<Channel> toLeader;
+    private Forwarder forwarder;
     private Channel follower;
 
     @BeforeEach
     void start() throws IOException {
         toLeader = Optional.of(serve(leader, new Addressee("ours", new NodeId(2)), new UnreadBudget(64 << 20, loop)));
         UnreadBudget unread = new UnreadBudget(64 << 20, loop);
-        follower = serve(new Follower(), new Forwarder("ours", node -> toLeader, unread), unread);
+        forwarder = new Forwarder("ours", node -> toLeader, unread);
+        follower = serve(new Follower(), forwarder, unread);
     }
 
     @AfterEach
@@ -185,7 +192,7 @@ class ForwarderTest {
     @DisplayName("refuses requests beyond its memory, and has room again when one has ended")
     void memory() throws Exception {
         AppendRequest large = AppendRequest.newBuilder()
-                .setBatch(ByteString.copyFrom(new byte[MAX_BATCH_BYTES - 100]))
+                .setBatch(ByteString.copyFrom(new byte[MAX_BATCH_BYTES - 1_000]))
                 .build();
         Future<AppendResponse> first = appendAtLeader(large);
         while (leader.appends.size() < Forwarder.MAX_REQUEST_BYTES / MAX_BATCH_BYTES) {
@@ -209,6 +216,38 @@ class ForwarderTest {
         assertEquals(
                 Reason.OVERLOADED, reasonOf(() -> wishing("always").read(FOLLOW).next()));
         assertEquals(7, blocking().getTail(TAIL).getHighWatermark());
+    }
+
+    @Test
+    @DisplayName("counts the objects of a request, which take far more memory than its bytes")
+    void manyRecords() {
+        AppendRequest small = AppendRequest.newBuilder()
+                .setRecords(PlainRecords.newBuilder()
+                        .addAllRecords(Collections.nCopies(50_000, PlainRecord.getDefaultInstance())))
+                .build();
+        while (leader.appends.size() < 5) {
+            assertFalse(appendAtLeader(small).isDone());
+        }
+        toLeader = Optional.empty();
+
+        assertEquals(Reason.OVERLOADED, reasonOf(() -> blocking().append(small)));
+    }
+
+    @Test
+    @DisplayName("ends its forwarded reads when it stops, and still hands back the outcome of a write")
+    void stops() throws Exception {
+        Future<AppendResponse> write = appendAtLeader(APPEND);
+        Iterator<ReadResponse> read = wishing("always").read(FOLLOW);
+        read.next();
+
+        loop.execute(() -> {
+            forwarder.shutDown();
+            answer(leader.appends.get(0), AppendResponse.getDefaultInstance());
+        });
+
+        assertEquals(AppendResponse.getDefaultInstance(), write.get());
+        servers.get(0).shutdownNow();
+        assertEquals(Reason.SHUTTING_DOWN, reasonOf(read::next));
     }
 
     private Future<AppendResponse> appendAtLeader(AppendRequest request) {
@@ -240,10 +279,11 @@ class ForwarderTest {
     private Channel serve(LogServiceGrpc.LogServiceImplBase service, ServerInterceptor interceptor, UnreadBudget unread)
             throws IOException {
         InetAddress host = InetAddress.getLoopbackAddress();
-        Server server = GrpcServers.forClients(new InetSocketAddress(host, 0), loop, MAX_BATCH_BYTES, unread)
-                .addService(ServerInterceptors.intercept(service, interceptor))
-                .build()
-                .start();
+        NettyServerBuilder builder =
+                GrpcServers.forClients(new InetSocketAddress(host, 0), loop, MAX_BATCH_BYTES, unread);
+        new RequestGuard(builder, loop, loop.clock(), 64 << 20)
+                .addService(ServerInterceptors.intercept(service, interceptor));
+        Server server = builder.build().start();
         servers.add(server);
         ManagedChannel channel = NettyChannelBuilder.forAddress(new InetSocketAddress(host, server.getPort()))
                 .usePlaintext()

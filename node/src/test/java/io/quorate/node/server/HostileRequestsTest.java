@@ -183,7 +183,7 @@ class HostileRequestsTest {
     }
 
     @ParameterizedTest(name = "{0} has room for {1} of 4 MiB")
-    @CsvSource({"APPEND, 32, 8", "LANES, 32, 14", "PEERS, 16, 14"})
+    @CsvSource({"APPEND, 16, 8", "LANES, 16, 14", "PEERS, 8, 14"})
     @DisplayName("ends the oldest calls when messages that lack their last byte fill the memory")
     void neverFinished(Door door, int room, String statusCode) throws Exception {
         assertOldestEnds(door, RawConnection.message(false, 4 * MIB, new byte[4 * MIB - 1]), room, statusCode);
@@ -192,7 +192,7 @@ class HostileRequestsTest {
     @Test
     @DisplayName("ends the oldest calls when whole requests whose clients never close their side fill the memory")
     void neverClosed() throws Exception {
-        assertOldestEnds(Door.APPEND, RawConnection.message(false, 4 * MIB, new byte[4 * MIB]), 32, "8");
+        assertOldestEnds(Door.APPEND, RawConnection.message(false, 4 * MIB, new byte[4 * MIB]), 16, "8");
     }
 
     private void assertOldestEnds(Door door, byte[] body, int room, String statusCode) throws Exception {
