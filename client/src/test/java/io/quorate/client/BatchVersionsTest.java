@@ -17,6 +17,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A producer's batches")
 class BatchVersionsTest extends ProducerFixture {
@@ -118,6 +119,53 @@ class BatchVersionsTest extends ProducerFixture {
 
         assertEquals(Kind.FEATURE_NOT_ENABLED, failure(deletion).kind());
         assertEquals(List.of("a", "b"), cluster.values(0));
+    }
+
+    @Test
+    @DisplayName("may lack a value as soon as the leader has the feature, before it has said so")
+    void tombstoneAfterUpgrade() throws Exception {
+        Producer producer = producer(1, 1, ProducerConfig.DEFAULT);
+        offer(1);
+        get(producer.send(record("a")));
+
+        offer(2);
+
+        assertEquals(1, get(producer.send(TOMBSTONE)).offset());
+    }
+
+    @Test
+    @DisplayName("go to a new leader without waiting for its first answer")
+    void noRoundTrip() throws Exception {
+        Producer producer = producer(2, 1, ProducerConfig.DEFAULT);
+        get(producer.send(record("a")));
+        synchronized (cluster) {
+            cluster.node(2).opensWithFirstBatch = true;
+        }
+
+        moveLeader();
+
+        assertEquals(1, get(producer.send(record("b"))).offset());
+    }
+
+    @ParameterizedTest(name = "it offers {0}")
+    @ValueSource(ints = {0, 1})
+    @DisplayName("are sent again as version 1 if a new leader turns out to lack version 2")
+    void newLeaderLags(int version) throws Exception {
+        Producer producer = producer(2, 1, ProducerConfig.DEFAULT);
+        get(producer.send(record("a")));
+        synchronized (cluster) {
+            cluster.node(2).maxBatchVersion = version;
+        }
+
+        moveLeader();
+        get(producer.send(record("b")));
+
+        assertEquals(List.of("a", "b"), cluster.values(0));
+    }
+
+    private void moveLeader() {
+        cluster.elect(0, 2);
+        cluster.node(1).breakSessions(cluster.notLeader(2, 2));
     }
 
     @Test

@@ -178,6 +178,7 @@ final class FakeAppends {
         private final Consumer<StatusRuntimeException> onRefusal;
         private final Deque<AppendSessionBatch> held = new ArrayDeque<>();
         private int partition;
+        private boolean opened;
         private boolean ended;
 
         private Session(Consumer<AppendSessionResponse> responses, Consumer<StatusRuntimeException> onRefusal) {
@@ -197,6 +198,16 @@ final class FakeAppends {
                 end(cluster.notLeader(log.leaderId, log.generation));
             } else {
                 sessions.add(this);
+                if (!node.opensWithFirstBatch) {
+                    answerOpen();
+                }
+            }
+        }
+
+        private void answerOpen() {
+            if (!opened) {
+                opened = true;
+                Log log = cluster.partitions.get(partition);
                 responses.accept(AppendSessionResponse.newBuilder()
                         .setOpened(AppendSessionOpened.newBuilder()
                                 .setGeneration(log.generation)
@@ -210,6 +221,7 @@ final class FakeAppends {
             if (ended) {
                 return;
             }
+            answerOpen();
             OptionalLong triedSince =
                     batch.hasTriedSinceOffset() ? OptionalLong.of(batch.getTriedSinceOffset()) : OptionalLong.empty();
             BatchHeader header = FakeCluster.verify(batch.getBatch());
@@ -218,7 +230,8 @@ final class FakeAppends {
             if (batch.getBatch().size() > cluster.maxBatchBytes) {
                 end(cluster.tooLarge(batch.getBatch().size()));
             } else if (header.version() > Math.max(1, node.maxBatchVersion)) {
-                end(FakeCluster.refusal(Status.Code.INVALID_ARGUMENT, "CORRUPT_BATCH", "unknown version", Map.of()));
+                String reason = node.maxBatchVersion == 0 ? "CORRUPT_BATCH" : "FEATURE_NOT_ENABLED";
+                end(FakeCluster.refusal(Status.Code.INVALID_ARGUMENT, reason, "unknown version", Map.of()));
             } else {
                 follow(held.isEmpty() ? cluster.script.poll() : new Step.Hold(), batch);
             }

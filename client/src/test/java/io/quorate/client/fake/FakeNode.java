@@ -96,6 +96,8 @@ public final class FakeNode {
 
     /** The newest version of batches that it takes. 0: a release without shared streams, which ignores conditions. */
     public int maxBatchVersion = 2;
+    /** Holds back the answer to `open` until the session's first batch has arrived. */
+    public boolean opensWithFirstBatch;
 
     private final FakeAppends appends;
 

@@ -12,6 +12,7 @@ import io.grpc.protobuf.ProtoUtils;
 import io.grpc.protobuf.StatusProto;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Outcome;
+import io.quorate.v1.LaneEnd;
 import io.quorate.v1.LaneRefusal;
 import io.quorate.v1.RefusalDetail;
 import java.net.ConnectException;
@@ -164,9 +165,10 @@ public record Failure(
                 .build();
         StatusRuntimeException received = StatusProto.toStatusRuntimeException(refusal);
         of(received.getStatus(), received.getTrailers());
-        of(LaneRefusal.newBuilder()
-                .addMetadata(RefusalDetail.getDefaultInstance())
-                .build());
+        of(LaneEnd.newBuilder()
+                .setRefusal(LaneRefusal.newBuilder().addMetadata(RefusalDetail.getDefaultInstance()))
+                .build()
+                .getRefusal());
     }
 
     /** A refusal that the client decides itself, with the reason that a node would give. */

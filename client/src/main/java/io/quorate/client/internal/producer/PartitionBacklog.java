@@ -32,6 +32,9 @@ final class PartitionBacklog {
         /** A batch has become ready to be sent. */
         void wake();
 
+        /** Replaces the session by a new one. No batch is under way. */
+        void reopen();
+
         /** Explains why the partition accepts nothing at the moment. */
         String describeTrouble();
 
@@ -99,8 +102,11 @@ final class PartitionBacklog {
         return batch.records().prepare(scope.cluster().loop(), owner.tasks(), owner::wake);
     }
 
-    /** Sends all batches that may be sent now. The session must be opened. */
+    /** Sends all batches that may be sent now. */
     void sendTo(AppendSession session) {
+        if (!session.isOpened() && (refusals.needsOpenedSession() || !session.takesEarlyBatches())) {
+            return;
+        }
         do {
             fillWindow();
         } while (batches.maySend(window()) && sendFirst(session));
@@ -132,7 +138,7 @@ final class PartitionBacklog {
 
     /** Gives the batch a form that the session's node understands. Returns false if it has none. */
     private boolean adapt(PendingBatch batch, AppendSession session) {
-        if (session.maxBatchVersion() >= BatchHeader.VERSION_2) {
+        if (!session.isOpened() || session.maxBatchVersion() >= BatchHeader.VERSION_2) {
             return true;
         }
         boolean conditionIgnored =
@@ -142,7 +148,13 @@ final class PartitionBacklog {
             return true;
         }
         // If another leader has taken version 2, this one is about to learn of the feature, and the batch waits.
-        if (batches.sent() == 0 && !scope.format().hasVersion2()) {
+        if (batches.sent() > 0 || scope.format().hasVersion2()) {
+            return false;
+        }
+        if (session.maxBatchVersion() > 0 && batch.sealedNanos() - session.requestedNanos() > 0) {
+            // The node may have got the feature since its last response.
+            owner.reopen();
+        } else {
             String feature = conditionIgnored ? "conditional appends" : "records without a value";
             refusals.refuseFirst(Failure.refusal(
                     "FEATURE_NOT_ENABLED",
@@ -194,7 +206,10 @@ final class PartitionBacklog {
     void sessionEnded(AppendSession session, Failure failure) {
         if (session.isOpened()) {
             refusals.onSessionEnded(failure, session.nextOffset());
-        } else if (!failure.isRetriable() && !failure.isGone()) {
+            return;
+        }
+        refusals.onSessionNotOpened(failure);
+        if (!failure.isRetriable() && !failure.isGone()) {
             failAll(failure);
         }
     }

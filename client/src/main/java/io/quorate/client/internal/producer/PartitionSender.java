@@ -109,9 +109,7 @@ final class PartitionSender implements AppendSession.Listener, PartitionRoute.Ow
     }
 
     private void sendMore(AppendSession open) {
-        if (open.isOpened()) {
-            backlog.sendTo(open);
-        }
+        backlog.sendTo(open);
         if (backlog.sent() > 0 || !open.isOpened()) {
             watch(open);
         }
@@ -273,6 +271,14 @@ final class PartitionSender implements AppendSession.Listener, PartitionRoute.Ow
         } else {
             route().failed(from.leader(), failure);
         }
+    }
+
+    @Override
+    public void reopen() {
+        session.ifPresent(AppendSession::close);
+        session = Optional.empty();
+        route().progress();
+        wake();
     }
 
     private void leaderReplaced() {

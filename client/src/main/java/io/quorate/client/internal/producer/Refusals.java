@@ -34,6 +34,7 @@ final class Refusals {
     private boolean isolating;
 
     private boolean acknowledged;
+    private boolean featureRefused;
     private Optional<Failure> stoppedBy = Optional.empty();
 
     Refusals(ProducerScope scope, int partition, NumberedBatches batches) {
@@ -48,6 +49,14 @@ final class Refusals {
         return isolating || chosenIdentity && !acknowledged;
     }
 
+    /**
+     * Whether batches must wait until their session is opened. The first ones need the session's offset, to tell their
+     * own duplicates from the records of an earlier writer. Others need to know the features of its node.
+     */
+    boolean needsOpenedSession() {
+        return !acknowledged || featureRefused || !scope.format().hasVersion2();
+    }
+
     /** Why the producer can append no more to this partition; empty as long as it can. */
     Optional<Failure> stoppedBy() {
         return stoppedBy;
@@ -55,6 +64,7 @@ final class Refusals {
 
     void onAcknowledged() {
         acknowledged = true;
+        featureRefused = false;
         outOfSequence = 0;
         isolating = isolating && !batches.isEmpty();
     }
@@ -73,6 +83,7 @@ final class Refusals {
      * @param nextOffset no batch of the session is in the log at a lower offset
      */
     void onSessionEnded(Failure failure, long nextOffset) {
+        featureRefused |= failure.is("FEATURE_NOT_ENABLED");
         int concerned = batches.sent();
         // Answers come in order. If one batch was under way, the refusal is about this batch.
         boolean noneTaken = failure.isSureRefusal() && concerned == 1 && !failure.isGone();
@@ -83,6 +94,14 @@ final class Refusals {
         if (concerned > 0) {
             settle(failure, concerned);
         }
+    }
+
+    /** The session is over before its node has agreed to it. So the failure is no verdict on any batch. */
+    void onSessionNotOpened(Failure failure) {
+        if (!failure.isSureRefusal()) {
+            batches.doubtSent(Fate.UNCERTAIN, 0);
+        }
+        batches.takeBack();
     }
 
     private void settle(Failure failure, int concerned) {

@@ -36,6 +36,9 @@ public final class AppendSession {
 
     /** Carries the messages of a session: a lane of a shared stream, or a stream of its own. */
     interface Carrier {
+        /** Whether every node that serves this carrier knows conditions, and names a feature that it lacks. */
+        boolean isStrict();
+
         void send(AppendSessionBatch batch);
 
         /** @param answered whether every batch has its result */
@@ -45,6 +48,7 @@ public final class AppendSession {
     private final Cluster.Target leader;
     private final AppendSessionOpen request;
     private final Listener listener;
+    private final long requestedNanos;
     private @Nullable Carrier carrier;
     private long generation;
     private boolean opened;
@@ -53,7 +57,8 @@ public final class AppendSession {
     private int unanswered;
     private boolean ended;
 
-    AppendSession(Cluster.Target leader, String topic, int partition, Listener listener) {
+    AppendSession(Cluster.Target leader, String topic, int partition, Listener listener, long requestedNanos) {
+        this.requestedNanos = requestedNanos;
         this.leader = leader;
         this.generation = leader.generation();
         this.listener = listener;
@@ -96,7 +101,17 @@ public final class AppendSession {
         return maxBatchVersion;
     }
 
-    /** Only to be called once the session is opened: until then it is unknown what the node understands. */
+    /** Whether batches may be sent before the session is opened. The node then refuses those that it cannot take. */
+    public boolean takesEarlyBatches() {
+        return requireNonNull(carrier).isStrict();
+    }
+
+    /** When the session was requested. The node's answer is at least this recent. */
+    public long requestedNanos() {
+        return requestedNanos;
+    }
+
+    /** Only to be called once the session is opened, unless it {@link #takesEarlyBatches}. */
     public void send(AppendSessionBatch batch) {
         if (!ended) {
             unanswered++;
@@ -118,6 +133,10 @@ public final class AppendSession {
     AppendSessionOpen openOn(Carrier newCarrier) {
         carrier = newCarrier;
         return request;
+    }
+
+    boolean hasUnanswered() {
+        return unanswered > 0;
     }
 
     void onVersion(int version) {

@@ -19,7 +19,7 @@ public final class AppendSessions {
 
     /** @param leader the node that is believed to lead; its generation may be 0: unknown */
     public AppendSession open(Cluster.Target leader, String topic, int partition, AppendSession.Listener listener) {
-        AppendSession session = new AppendSession(leader, topic, partition, listener);
+        AppendSession session = new AppendSession(leader, topic, partition, listener, loop.nanoTime());
         if (leader.node().lacks(LogServiceGrpc.getMultiAppendMethod())) {
             OwnStream.carry(session, true);
         } else {

@@ -42,6 +42,11 @@ final class OwnStream extends ClientCall.Listener<AppendSessionResponse> impleme
     }
 
     @Override
+    public boolean isStrict() {
+        return false;
+    }
+
+    @Override
     public void send(AppendSessionBatch batch) {
         call.sendMessage(AppendSessionRequest.newBuilder().setBatch(batch).build());
     }

@@ -39,6 +39,11 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
         }
 
         @Override
+        public boolean isStrict() {
+            return true;
+        }
+
+        @Override
         public void send(AppendSessionBatch batch) {
             queue.add(number, batch);
             writeSoon();
@@ -189,18 +194,30 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
     private void end(Status status, Metadata trailers) {
         if (status.getCode() == Status.Code.UNIMPLEMENTED && !heard) {
             node.noteLacks(LogServiceGrpc.getMultiAppendMethod());
-            // No session was opened, so none has sent a batch.
-            lanes.values().forEach(lane -> OwnStream.carry(lane.session, false));
-            lanes.clear();
+            moveToOwnStreams();
         } else if (status.isOk()) {
             endLanes(AppendSession.endedBy(node));
         } else {
             Failure failure = Failure.of(status, trailers);
             node.failed(epoch, failure);
             // The refusal of a stream in use is about no single batch, and must not count as the verdict on one.
+            boolean refusedInUse = heard && !failure.isTransport();
             endLanes(
-                    heard ? Failure.local("UNAVAILABLE", node.address() + " ended all sessions: " + failure) : failure);
+                    refusedInUse
+                            ? Failure.local("UNAVAILABLE", node.address() + " ended all sessions: " + failure)
+                            : failure);
         }
+    }
+
+    /** A session that has sent batches ends instead, since they may need another form for this node. */
+    private void moveToOwnStreams() {
+        for (Lane lane : List.copyOf(lanes.values())) {
+            if (!lane.session.hasUnanswered()) {
+                lanes.remove(lane.number);
+                OwnStream.carry(lane.session, false);
+            }
+        }
+        endLanes(Failure.refusal("NO_LEADER", node.address() + " has no shared streams"));
     }
 
     private void broken(Throwable bug) {
