@@ -58,6 +58,18 @@ class FencingTest extends ProducerFixture {
     }
 
     @Test
+    @DisplayName("fails if its epoch is in use, also when the answer that showed it was lost")
+    void sameEpochWithLostAnswer() throws Exception {
+        get(producer(1, 1, epoch(1)).send(record("before the restart")));
+        cluster.script(new Step.AppendAndBreak());
+
+        Producer restarted = client.producer(FakeCluster.TOPIC, epoch(1));
+
+        assertEquals(
+                Kind.PRODUCER_FENCED, failure(restarted.send(record("after"))).kind());
+    }
+
+    @Test
     @DisplayName("recognises its own record when the answer was lost")
     void ownDuplicate() throws Exception {
         Producer producer = producer(1, 1, epoch(1));
