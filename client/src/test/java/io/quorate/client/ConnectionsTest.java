@@ -14,14 +14,17 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.ProxySelector;
+import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -31,16 +34,39 @@ import org.junit.jupiter.api.Timeout;
 class ConnectionsTest {
     private static final ReaderConfig FOLLOWING = new ReaderConfig(Position.offset(0), OptionalLong.empty(), 0, true);
     private static final int CALLS_OF_ONE_CONNECTION = 1_024;
-    /** No process listens at this address. */
-    private static final String NOWHERE = "127.0.0.1:1";
 
+    private final List<Socket> reserved = new ArrayList<>();
     private FakeCluster cluster;
     private QuorateClient client;
 
+    /** The first call of a process loads gRPC, which can take longer than the timeouts of these tests. */
+    @BeforeAll
+    static void loadClasses() {
+        try (FakeCluster nodes = new FakeCluster(1, 1);
+                QuorateClient patient = QuorateClient.connect(nodes.uri())) {
+            patient.admin().tail(FakeCluster.TOPIC, 0);
+        }
+    }
+
     @AfterEach
-    void close() {
+    void close() throws IOException {
         client.close();
         cluster.close();
+        for (Socket socket : reserved) {
+            socket.close();
+        }
+    }
+
+    /** A port that refuses connections. The test holds it, so no process can listen there. */
+    private int deadPort() throws IOException {
+        Socket socket = new Socket();
+        reserved.add(socket);
+        socket.bind(new InetSocketAddress("127.0.0.1", 0));
+        return socket.getLocalPort();
+    }
+
+    private String deadAddress() throws IOException {
+        return "127.0.0.1:" + deadPort();
     }
 
     private void start(int nodes, int... known) {
@@ -107,6 +133,7 @@ class ConnectionsTest {
 
     @Test
     @DisplayName("cause one question about the leader when a reader gets nothing, and then a pause")
+    @MostlyWaits
     void idleReader() throws Exception {
         start(1);
         client.reader(FakeCluster.TOPIC, 0, FOLLOWING);
@@ -144,12 +171,13 @@ class ConnectionsTest {
 
     @Test
     @DisplayName("do not use the proxy that the process has for web pages")
-    void proxy() {
+    void proxy() throws IOException {
+        int port = deadPort();
         ProxySelector before = ProxySelector.getDefault();
         ProxySelector.setDefault(new ProxySelector() {
             @Override
             public List<Proxy> select(URI uri) {
-                return List.of(new Proxy(Proxy.Type.HTTP, new InetSocketAddress("127.0.0.1", 1)));
+                return List.of(new Proxy(Proxy.Type.HTTP, new InetSocketAddress("127.0.0.1", port)));
             }
 
             @Override
@@ -166,8 +194,9 @@ class ConnectionsTest {
     @Test
     @DisplayName("stay at the bootstrap address of a leader whose advertised address cannot be reached")
     void unreachableAdvertisedAddress() throws Exception {
+        String nowhere = deadAddress();
         start(3, 1);
-        cluster.nodes.forEach(node -> node.advertise = Optional.of(NOWHERE));
+        cluster.nodes.forEach(node -> node.advertise = Optional.of(nowhere));
 
         try (Producer producer = client.producer(FakeCluster.TOPIC, ProducerConfig.DEFAULT);
                 Reader reader = client.reader(FakeCluster.TOPIC, 0, FOLLOWING)) {
@@ -178,6 +207,7 @@ class ConnectionsTest {
 
     @Test
     @DisplayName("are replaced when a firewall has dropped them, long before the delivery timeout")
+    @MostlyWaits
     void forgottenConnections() throws Exception {
         cluster = new FakeCluster(1, 1);
         try (ForgetfulRelay relay = new ForgetfulRelay(cluster.node(1).address())) {
@@ -197,7 +227,8 @@ class ConnectionsTest {
 
     @Test
     @DisplayName("that fail at an advertised address are reported with the setting to correct")
-    void whoToldTheAddress() {
+    void whoToldTheAddress() throws Exception {
+        String nowhere = deadAddress();
         cluster = new FakeCluster(3, 1);
         client = QuorateClient.connect(new ClientConfig(
                 ClientConfig.addressesIn(cluster.uri(1)),
@@ -205,12 +236,12 @@ class ConnectionsTest {
                 Duration.ofMillis(5),
                 Duration.ofMillis(50)));
         cluster.elect(0, 2);
-        cluster.node(2).advertise = Optional.of(NOWHERE);
+        cluster.node(2).advertise = Optional.of(nowhere);
 
         QuorateException error =
                 assertThrows(QuorateException.class, () -> client.admin().tail(FakeCluster.TOPIC, 0));
 
-        assertTrue(error.getMessage().contains(NOWHERE), error.getMessage());
+        assertTrue(error.getMessage().contains(nowhere), error.getMessage());
         assertTrue(error.getMessage().contains("client.advertise"), error.getMessage());
     }
 
@@ -218,7 +249,7 @@ class ConnectionsTest {
     @DisplayName("to addresses without a node do not count when a topic may have been deleted")
     void deadBootstrapAddresses() throws Exception {
         cluster = new FakeCluster(1, 1);
-        client = QuorateClient.connect(cluster.uri() + ",127.0.0.1:1,127.0.0.1:2,127.0.0.1:3");
+        client = QuorateClient.connect(String.join(",", cluster.uri(), deadAddress(), deadAddress(), deadAddress()));
         Producer producer = client.producer(FakeCluster.TOPIC, ProducerConfig.DEFAULT);
         synchronized (cluster) {
             cluster.topicExists = false;

@@ -81,6 +81,7 @@ class StuckPartitionTest extends ProducerFixture {
 
     @Test
     @DisplayName("each record has its full delivery timeout, however old the records before it are")
+    @MostlyWaits
     void ownTime() throws Exception {
         Producer producer = producer(1);
         cluster.elect(0, 0);
@@ -106,6 +107,7 @@ class StuckPartitionTest extends ProducerFixture {
 
     @Test
     @DisplayName("a record does not fail because the time of an earlier one is up")
+    @MostlyWaits
     void youngerUnderWay() throws Exception {
         Producer producer = producer(1);
         cluster.script(new Step.Hold());
@@ -124,6 +126,7 @@ class StuckPartitionTest extends ProducerFixture {
 
     @Test
     @DisplayName("the timeout of a record names the last refusal by the cluster")
+    @MostlyWaits
     void lastRefusal() throws Exception {
         Producer producer = producer(1);
         for (int i = 0; i < 10_000; i++) {
