@@ -92,7 +92,8 @@ final class GuideCluster implements AutoCloseable {
             all.add(shell.toHandle());
             all.forEach(ProcessHandle::destroyForcibly);
         }
-        String said = Files.readString(output.toPath());
+        // A block may print records that are not text.
+        String said = new String(Files.readAllBytes(output.toPath()), StandardCharsets.UTF_8);
         assertTrue(ended, () -> "still running after " + BLOCK_SECONDS + " s:\n" + block + "\nIt said:\n" + said);
         assertEquals(0, shell.exitValue(), () -> block + "\nsaid:\n" + said);
         return said;
