@@ -21,6 +21,7 @@ import java.nio.file.Path;
  *                         and writes the result to FILE
  *   replay FILE           runs a scenario and prints its timeline if it fails
  *   plot PLOT FIRST SEEDS runs SEEDS seeds from FIRST on, all with this plot
+ *   groups FIRST SEEDS    runs the next SEEDS seeds from FIRST on that have consumer groups
  *   soak SEEDS [FIRST [PROCESSES [DIRECTORY]]]
  *                         runs SEEDS seeds in several processes; exits with 1 if a seed failed
  *                         or an expected rare state was not reached
@@ -45,6 +46,8 @@ public final class SimulationMain {
                 Plot plot = Plot.valueOf(arguments[1]);
                 SoakWorker.runWithPlot(Long.decode(arguments[2]), Integer.parseInt(arguments[3]), plot, System.out);
             }
+            case "groups" ->
+                SoakWorker.runWithConsumerGroups(Long.decode(arguments[1]), Integer.parseInt(arguments[2]), System.out);
             case "soak" -> {
                 Soak.Options options = new Soak.Options(
                         Integer.parseInt(arguments[1]),

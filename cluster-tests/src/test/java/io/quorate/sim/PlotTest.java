@@ -62,9 +62,9 @@ class PlotTest {
     }
 
     @Test
-    @DisplayName("keeps the plot when its scenario is written as text and parsed")
+    @DisplayName("keeps the plot and the consumer groups when its scenario is written as text and parsed")
     void scenario() {
-        Scenario scenario = Scenario.ofSeed(7, Plot.STRANDED_LEADER);
+        Scenario scenario = Scenario.ofSeed(7, Plot.STRANDED_LEADER).withConsumerGroups(true);
 
         assertEquals(scenario, Scenario.parse(scenario.toText()));
     }

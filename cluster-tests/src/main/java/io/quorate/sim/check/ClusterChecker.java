@@ -42,6 +42,7 @@ public final class ClusterChecker {
     private final Map<Long, GroupOracle> groups = new TreeMap<>();
     private final Map<Long, List<NodeId>> voters = new TreeMap<>();
     private final Set<Long> gone = new TreeSet<>();
+    private final Set<Long> coordinators = new TreeSet<>();
     private final Map<Long, GroupModel> models = new TreeMap<>();
     private TrimListener trims = (group, from, to) -> {};
 
@@ -86,6 +87,21 @@ public final class ClusterChecker {
     public void onGroup(long groupId, List<NodeId> replicas) {
         voters.put(groupId, List.copyOf(replicas));
         oracle(groupId);
+    }
+
+    /** Registers a Raft group that stores consumer groups. */
+    public void onCoordinator(long groupId, List<NodeId> replicas) {
+        coordinators.add(groupId);
+        onGroup(groupId, replicas);
+    }
+
+    public boolean isCoordinator(long groupId) {
+        return coordinators.contains(groupId);
+    }
+
+    /** Whether the group's topic may have been deleted. */
+    public boolean isGone(long groupId) {
+        return gone.contains(groupId);
     }
 
     /** Stops checking a group, because a client is about to delete its topic. */

@@ -137,7 +137,8 @@ public final class GroupOracle {
         committed.add(entry);
         if (entry.type() == EntryType.RECORDS) {
             records.add(entry);
-        } else if (entry.type() == EntryType.COMMAND && groupId > 0) {
+        } else if (entry.type() == EntryType.COMMAND && nextOffset > 0) {
+            // The registry and the coordinators have other commands, but no records.
             // A trim command (docs/formats.md): version, kind, low-water mark, first index.
             long trimmedFrom = entry.payload().asReadOnlyBuffer().getLong(2);
             lowWatermark = Math.max(lowWatermark, Math.min(trimmedFrom, nextOffset));

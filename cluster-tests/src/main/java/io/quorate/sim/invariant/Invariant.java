@@ -91,6 +91,20 @@ public enum Invariant {
     KEPT_FOR_ITS_TIME,
     /** P8: records are given up only if no replica has them and an operator agrees. A marker replaces them. */
     GIVEN_UP_ONLY_WHEN_LOST,
+    /** At most one member of a consumer group may work on a partition, and each later owner has a higher token. */
+    ONE_OWNER_AT_A_TIME,
+    /** A fetch, and the assignment of a new owner, return no offset that an acknowledged change has replaced. */
+    FETCH_SEES_ACKNOWLEDGED_COMMIT,
+    /** Only its owner changes the offset of a partition. Others may do so only while the group has no members. */
+    ONLY_OWNERS_COMMIT,
+    /** While a member has a lease, it stays a member and its group keeps all offsets. */
+    NOTHING_EXPIRES_UNDER_A_MEMBER,
+    /** An offset of a deleted topic is never served for a later topic of the same name. */
+    OFFSET_BELONGS_TO_ITS_TOPIC,
+    /** A consumer group skips no kept record, and commits the last one after all faults have ended. */
+    EVERY_RECORD_IS_CONSUMED,
+    /** After all faults have ended, the running members share the partitions, and the generation stops changing. */
+    GENERATION_SETTLES,
     /** A node gives no impossible answer, such as calling a valid request invalid. */
     ANSWER_PLAUSIBLE,
     /** While a majority is healthy and connected, writes are committed within a bounded time. */

@@ -52,6 +52,12 @@ final class NodeObserver implements ReplicaObserver {
         world.timeline().note(world.time().nowNanos(), id.value(), text);
     }
 
+    private void metIfCoordinator(long groupId, RareState state) {
+        if (world.checker().isCoordinator(groupId)) {
+            world.sightings().met(state);
+        }
+    }
+
     /** The member id of this node in a group that it has opened. */
     private NodeId member(long groupId) {
         return members.getOrDefault(groupId, id);
@@ -91,6 +97,7 @@ final class NodeObserver implements ReplicaObserver {
         note("g" + groupId + " is repaired");
         disk.onRepairFinished(groupId);
         world.sightings().met(RareState.REPLICA_REPAIRED);
+        metIfCoordinator(groupId, RareState.COORDINATOR_REPAIRED);
     }
 
     @Override
@@ -175,6 +182,7 @@ final class NodeObserver implements ReplicaObserver {
             world.sightings().met(RareState.LOG_TRUNCATED);
         } else if (event instanceof RaftEvent.SnapshotInstalled) {
             world.sightings().met(RareState.SNAPSHOT_INSTALLED);
+            metIfCoordinator(groupId, RareState.COORDINATOR_INSTALLED_SNAPSHOT);
         } else if (event instanceof RaftEvent.Quiesced) {
             world.sightings().met(RareState.GROUP_BECAME_IDLE);
         } else if (event instanceof RaftEvent.Woken woken) {
@@ -199,6 +207,7 @@ final class NodeObserver implements ReplicaObserver {
     public void onRestored(long groupId, EntryId last) {
         if (last.index() > 0) {
             world.sightings().met(RareState.STARTED_FROM_SNAPSHOT);
+            metIfCoordinator(groupId, RareState.COORDINATOR_STARTED_FROM_SNAPSHOT);
         }
         if (disk.forced(groupId).filter(image -> image.firstIndex() > 1).isPresent()) {
             world.sightings().met(RareState.SEGMENTS_DELETED);

@@ -8,7 +8,9 @@ import io.quorate.logstore.io.NoSpaceException;
 import io.quorate.node.NodeRuntime;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.NodeApi;
+import io.quorate.node.coordinator.GroupSettings;
 import io.quorate.node.repair.ScrubSettings;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
@@ -141,6 +143,11 @@ public final class SimulatedNode {
                 joins);
     }
 
+    /** Sets the limits of consumer groups, from the next start on. */
+    public void configure(GroupSettings groups) {
+        settings = settings.with(groups);
+    }
+
     public static String peerAddress(NodeId node) {
         return "peer-" + node + ":7500";
     }
@@ -190,7 +197,7 @@ public final class SimulatedNode {
      * @param others the nodes in its configuration, including itself
      */
     public void putInService(List<NodeId> others) {
-        settings = settings(id, others, options, true);
+        settings = settings(id, others, options, true).with(settings.groups());
         inService = true;
     }
 
@@ -457,11 +464,13 @@ public final class SimulatedNode {
                         .anyMatch(group -> group.role() == ClusterView.ReplicaRole.LEADER);
     }
 
-    /** Whether the node leads a partition now. The registry does not count. */
+    /** Whether the node leads a partition now. The registry and the coordinators do not count. */
     public boolean leadsPartition() {
         return api().isPresent()
                 && api().get().view().localGroups().stream()
-                        .anyMatch(group -> group.groupId() > 0 && group.role() == ClusterView.ReplicaRole.LEADER);
+                        .anyMatch(group -> group.groupId() > 0
+                                && !group.topic().equals(GroupApi.TOPIC)
+                                && group.role() == ClusterView.ReplicaRole.LEADER);
     }
 
     private void note(String text) {

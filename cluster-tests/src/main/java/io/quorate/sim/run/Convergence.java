@@ -116,6 +116,12 @@ final class Convergence {
         return missing;
     }
 
+    /** The topics of clients, and the internal ones. */
+    static List<TopicView> allTopics(ClusterView view) {
+        return Stream.concat(view.topics().stream(), view.internalTopics().stream())
+                .toList();
+    }
+
     private List<SimulatedNode> inService() {
         return nodes.stream().filter(SimulatedNode::isInService).toList();
     }
@@ -142,7 +148,7 @@ final class Convergence {
             ClusterView view = api.get().view();
             StringBuilder leaders =
                     new StringBuilder("metadata " + view.metadata().leaderId());
-            for (TopicView topic : view.topics()) {
+            for (TopicView topic : allTopics(view)) {
                 for (PartitionView partition : topic.partitions()) {
                     leaders.append(", ").append(topic.name()).append('/').append(partition.partition());
                     leaders.append(' ').append(partition.leaderId());

@@ -91,7 +91,7 @@ final class IdleNodeLoss {
     private boolean isMoving() {
         return nodes.stream()
                 .flatMap(node -> node.api().stream())
-                .flatMap(api -> api.view().topics().stream())
+                .flatMap(api -> Convergence.allTopics(api.view()).stream())
                 .flatMap(topic -> topic.partitions().stream())
                 .anyMatch(partition ->
                         !partition.joining().isEmpty() || !partition.leaving().isEmpty());
@@ -118,7 +118,7 @@ final class IdleNodeLoss {
     private static TreeMap<Long, Integer> leadersIn(ClusterView view) {
         TreeMap<Long, Integer> leaders = new TreeMap<>();
         leaders.put(view.metadata().groupId(), view.metadata().leaderId());
-        for (TopicView topic : view.topics()) {
+        for (TopicView topic : Convergence.allTopics(view)) {
             for (PartitionView partition : topic.partitions()) {
                 leaders.put(partition.groupId(), partition.leaderId());
             }

@@ -8,6 +8,7 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.InstallSnapshot;
 import io.quorate.sim.check.ClusterChecker;
 import io.quorate.sim.check.GroupOracle;
+import io.quorate.sim.consumer.ConsumerGroups;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.coverage.RareStateWatch;
 import io.quorate.sim.coverage.Sightings;
@@ -25,6 +26,7 @@ import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.machine.NodeDisks;
 import io.quorate.sim.machine.SimulatedNetwork;
 import io.quorate.sim.machine.SimulatedNode;
+import io.quorate.sim.scenario.Fault;
 import io.quorate.sim.scenario.Plot;
 import io.quorate.sim.scenario.Reduction;
 import io.quorate.sim.scenario.Scenario;
@@ -39,6 +41,7 @@ import io.quorate.sim.workload.TrueTime;
 import io.quorate.sim.workload.Workload;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
@@ -63,10 +66,12 @@ public final class Simulation {
     private static final long RACE_SALT = 0x52616365L;
     private static final int RACES_IN_ONE_RUN_OF = 3;
     private static final long DISK_REPLACEMENT_SALT = 0x526F6F6DL;
+    private static final long CONSUMER_SALT = 0x47726F757073L;
     private static final long PLOT_SALT = 0x506C6F744FL;
     private static final long EARLIER_SALT = 0x4561726C696572L;
     private static final int DISK_CHECK_ONE_IN = 64;
     private static final int EVENTS_BETWEEN_CHECKS = 256;
+    private static final long HEAD_START_STEP_NANOS = 50_000_000L;
     private static final int IDLE_LOSS_ONE_IN = 4;
     /** Detects endless loops. A normal run has far fewer events. */
     private static final long EVENTS_MAX = 5_000_000;
@@ -84,6 +89,7 @@ public final class Simulation {
     private final FaultActor actor;
     private final FaultInjector faults;
     private final Workload workload;
+    private final Optional<ConsumerGroups> consumers;
     private final Convergence convergence;
     private long events;
 
@@ -91,7 +97,8 @@ public final class Simulation {
         this.scenario = scenario;
         Prng prng = new Prng(scenario.seed());
         Prng plotPrng = new Prng(scenario.seed() ^ PLOT_SALT);
-        options = scenario.plot().shape(SimulationOptions.draw(prng.split(), scenario.reductions()), plotPrng.split());
+        options =
+                scenario.plot().shape(SimulationOptions.draw(prng.split(), scenario.allReductions()), plotPrng.split());
         Prng sampling = prng.split();
         NodeDisks disks = new NodeDisks(nodes);
         checker = new ClusterChecker(disks, () -> sampling.nextInt(DISK_CHECK_ONE_IN) == 0);
@@ -136,6 +143,11 @@ public final class Simulation {
         if (churns) {
             workload.churnNodes(new NodeChurn(nodes, nodes.get(options.nodes()), clients, churnPrng.split()));
         }
+        consumers = scenario.hasConsumerGroups()
+                ? Optional.of(new ConsumerGroups(
+                        options, nodes, workload, clients, new Prng(scenario.seed() ^ CONSUMER_SALT)))
+                : Optional.empty();
+        consumers.ifPresent(workload::add);
         Prng lingerPrng = new Prng(scenario.seed() ^ LINGER_SALT);
         if (lingerPrng.nextInt(LINGERERS_IN_ONE_RUN_OF) == 0
                 && !scenario.reductions().contains(Reduction.NO_PLAIN_WRITERS)) {
@@ -207,8 +219,12 @@ public final class Simulation {
     private SimulationReport run() {
         nodes.forEach(SimulatedNode::start);
         workload.start();
+        if (scenario.plot() == Plot.NONE) {
+            consumers.ifPresent(this::giveHeadStart);
+        }
         faults.start(scenario.faults());
-        runUntil(scenario.faultyMillis().orElse(options.faultyMillis()) * 1_000_000L);
+        int endMillis = scenario.faultyMillis().orElse((int) time.nowMillis() + options.faultyMillis());
+        runUntil(Math.max(time.nowNanos(), endMillis * 1_000_000L));
         workload.finish();
         faults.stop();
         actor.endAllFaults();
@@ -217,6 +233,7 @@ public final class Simulation {
         if (options.blackout()) {
             nodes.stream().filter(SimulatedNode::isUp).forEach(SimulatedNode::crash);
             nodes.forEach(SimulatedNode::start);
+            workload.checkAgain();
             convergence.await();
         }
         return new SimulationReport(
@@ -229,6 +246,17 @@ public final class Simulation {
                 checker.history().acknowledged(),
                 convergenceNanos / 1_000_000,
                 sightings);
+    }
+
+    /** Holds the faults back until the groups work. Otherwise they would often end before the first commit. */
+    private void giveHeadStart(ConsumerGroups groups) {
+        long firstScriptedNanos = scenario.faults().orElse(List.of()).stream()
+                .mapToLong(Fault::atNanos)
+                .min()
+                .orElse(Long.MAX_VALUE);
+        while (groups.wantHeadStart() && time.nowNanos() + HEAD_START_STEP_NANOS <= firstScriptedNanos) {
+            runUntil(time.nowNanos() + HEAD_START_STEP_NANOS);
+        }
     }
 
     private void loseNodeWhileIdle() {
@@ -244,6 +272,7 @@ public final class Simulation {
                             this::runUntil,
                             idleTicks * options.tickMillis() * 1_000_000L)
                     .lose(lossPrng);
+            workload.checkAgain();
             convergence.await();
         }
     }

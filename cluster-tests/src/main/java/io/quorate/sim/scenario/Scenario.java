@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.scenario;
 
+import io.quorate.raft.Prng;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.Set;
  *   seed 0x21
  *   without NO_BLACKOUT ONE_TOPIC
  *   plot STRANDED_LEADER
+ *   consumer-groups
  *   faulty-millis 1800
  *   fault 1234567890 CRASH node=2 down=300 recovery=-1
  *   no-faults                                              an empty script
@@ -24,47 +26,68 @@ import java.util.Set;
  * @param seed         determines everything that the other components leave open
  * @param reductions   the simplifications
  * @param plot         the arranged sequence of faults
+ * @param hasConsumerGroups whether consumer groups read the topics
  * @param faultyMillis how long faults last, in virtual time; empty: the seed decides
  * @param faults       the script; empty: the seed decides
  */
 public record Scenario(
-        long seed, Set<Reduction> reductions, Plot plot, OptionalInt faultyMillis, Optional<List<Fault>> faults) {
+        long seed,
+        Set<Reduction> reductions,
+        Plot plot,
+        boolean hasConsumerGroups,
+        OptionalInt faultyMillis,
+        Optional<List<Fault>> faults) {
+    private static final long CONSUMERS_SALT = 0x436F6E73756D65L;
+    private static final int CONSUMERS_IN_ONE_RUN_OF = 6;
+
     public Scenario {
         reductions = reductions.isEmpty() ? EnumSet.noneOf(Reduction.class) : EnumSet.copyOf(reductions);
         faults = faults.map(List::copyOf);
     }
 
-    /** A scenario without a plot. */
+    /** A scenario without a plot and without consumer groups. */
     public Scenario(long seed, Set<Reduction> reductions, OptionalInt faultyMillis, Optional<List<Fault>> faults) {
-        this(seed, reductions, Plot.NONE, faultyMillis, faults);
+        this(seed, reductions, Plot.NONE, false, faultyMillis, faults);
     }
 
     /** A scenario in which the seed decides everything. */
     public static Scenario ofSeed(long seed) {
-        return ofSeed(seed, Plot.drawnBy(seed));
+        return ofSeed(seed, Plot.drawnBy(seed))
+                .withConsumerGroups(new Prng(seed ^ CONSUMERS_SALT).nextInt(CONSUMERS_IN_ONE_RUN_OF) == 0);
     }
 
-    /** A scenario in which the seed decides everything except the plot. */
+    /** A scenario in which the seed decides everything except the plot. It has no consumer groups. */
     public static Scenario ofSeed(long seed, Plot plot) {
-        return new Scenario(seed, EnumSet.noneOf(Reduction.class), plot, OptionalInt.empty(), Optional.empty());
+        return new Scenario(seed, EnumSet.noneOf(Reduction.class), plot, false, OptionalInt.empty(), Optional.empty());
     }
 
     public Scenario with(Reduction reduction) {
         Set<Reduction> more = EnumSet.of(reduction);
         more.addAll(reductions);
-        return new Scenario(seed, more, plot, faultyMillis, faults);
+        return new Scenario(seed, more, plot, hasConsumerGroups, faultyMillis, faults);
     }
 
     public Scenario withPlot(Plot other) {
-        return new Scenario(seed, reductions, other, faultyMillis, faults);
+        return new Scenario(seed, reductions, other, hasConsumerGroups, faultyMillis, faults);
+    }
+
+    public Scenario withConsumerGroups(boolean wanted) {
+        return new Scenario(seed, reductions, plot, wanted, faultyMillis, faults);
+    }
+
+    /** The reductions that apply. Consumer groups take the place of other clients, so that their runs cost no more. */
+    public Set<Reduction> allReductions() {
+        return hasConsumerGroups
+                ? with(Reduction.ONE_TOPIC).with(Reduction.ONE_PRODUCER).with(Reduction.NO_READERS).reductions
+                : reductions;
     }
 
     public Scenario withFaults(List<Fault> scripted) {
-        return new Scenario(seed, reductions, plot, faultyMillis, Optional.of(scripted));
+        return new Scenario(seed, reductions, plot, hasConsumerGroups, faultyMillis, Optional.of(scripted));
     }
 
     public Scenario withFaultyMillis(int millis) {
-        return new Scenario(seed, reductions, plot, OptionalInt.of(millis), faults);
+        return new Scenario(seed, reductions, plot, hasConsumerGroups, OptionalInt.of(millis), faults);
     }
 
     /**
@@ -85,6 +108,7 @@ public record Scenario(
                             Long.decode(words[1]),
                             scenario.reductions,
                             scenario.plot,
+                            scenario.hasConsumerGroups,
                             scenario.faultyMillis,
                             scenario.faults);
                 case "without" -> {
@@ -93,6 +117,7 @@ public record Scenario(
                     }
                 }
                 case "plot" -> scenario = scenario.withPlot(Plot.valueOf(words[1]));
+                case "consumer-groups" -> scenario = scenario.withConsumerGroups(true);
                 case "faulty-millis" -> scenario = scenario.withFaultyMillis(Integer.parseInt(words[1]));
                 case "fault" -> {
                     isScripted = true;
@@ -114,6 +139,9 @@ public record Scenario(
         }
         if (plot != Plot.NONE) {
             text.append("plot ").append(plot).append('\n');
+        }
+        if (hasConsumerGroups) {
+            text.append("consumer-groups\n");
         }
         faultyMillis.ifPresent(
                 millis -> text.append("faulty-millis ").append(millis).append('\n'));

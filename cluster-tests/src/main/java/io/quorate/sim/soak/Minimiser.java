@@ -71,6 +71,9 @@ final class Minimiser {
         if (shortest.scenario().plot() != Plot.NONE) {
             attempt(shortest.scenario().withPlot(Plot.NONE));
         }
+        if (shortest.scenario().hasConsumerGroups()) {
+            attempt(shortest.scenario().withConsumerGroups(false));
+        }
         for (Reduction reduction : Reduction.values()) {
             if (!shortest.scenario().reductions().contains(reduction)) {
                 attempt(shortest.scenario().with(reduction));

@@ -7,6 +7,7 @@ import io.quorate.sim.scenario.Plot;
 import io.quorate.sim.scenario.Scenario;
 import io.quorate.sim.time.Timeline;
 import java.io.PrintStream;
+import java.util.stream.LongStream;
 
 /** One process of a {@link Soak}. It runs seeds and prints the lines that {@link SoakTally} reads. */
 public final class SoakWorker {
@@ -27,6 +28,15 @@ public final class SoakWorker {
         for (int i = 0; i < seeds; i++) {
             run(Scenario.ofSeed(first + i, plot), out);
         }
+    }
+
+    /** Runs only seeds that draw consumer groups. */
+    public static void runWithConsumerGroups(long first, int seeds, PrintStream out) {
+        LongStream.iterate(first, seed -> seed + 1)
+                .mapToObj(Scenario::ofSeed)
+                .filter(Scenario::hasConsumerGroups)
+                .limit(seeds)
+                .forEach(scenario -> run(scenario, out));
     }
 
     private static void run(Scenario scenario, PrintStream out) {

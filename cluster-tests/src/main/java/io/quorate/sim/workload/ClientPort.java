@@ -25,7 +25,7 @@ public final class ClientPort {
         this.latencyNanos = latencyNanos;
     }
 
-    SimulatedNode node() {
+    public SimulatedNode node() {
         return node;
     }
 
@@ -54,5 +54,15 @@ public final class ClientPort {
     /** Drops all further answers. Requests that have reached the node may still be carried out. */
     public void close() {
         closed = true;
+    }
+
+    /** As {@link #close}, and runs {@code atNode} on the node's loop when the node notices it. */
+    public void hangUp(Runnable atNode) {
+        close();
+        time.schedule(latencyNanos, "client-hangs-up", () -> {
+            if (node.starts() == nodeStarts) {
+                node.onLoop(api -> atNode.run());
+            }
+        });
     }
 }

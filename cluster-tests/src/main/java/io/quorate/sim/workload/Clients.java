@@ -45,11 +45,11 @@ public final class Clients {
         this.retentionMillis = retentionMillis;
     }
 
-    VirtualTime time() {
+    public VirtualTime time() {
         return time;
     }
 
-    ClusterChecker checker() {
+    public ClusterChecker checker() {
         return checker;
     }
 
@@ -57,7 +57,7 @@ public final class Clients {
         return verdict;
     }
 
-    Sightings sightings() {
+    public Sightings sightings() {
         return sightings;
     }
 
@@ -74,6 +74,11 @@ public final class Clients {
     public ClientPort connect(int nodeId, Prng prng) {
         SimulatedNode node = nodes.get(nodeId > 0 ? nodeId - 1 : prng.nextInt(nodes.size()));
         return new ClientPort(time, node, 1_000L * (1 + prng.nextInt(LATENCY_MICROS_MAX)));
+    }
+
+    /** Runs a step of a client after a pause. */
+    public void after(int millis, String label, Runnable step) {
+        time.schedule(1_000_000L * millis, label, step);
     }
 
     /** Runs {@code retry} after a short random pause. */

@@ -59,13 +59,16 @@ final class Mover {
         }
         ClusterChange change = new ClusterChange.MovePartition(
                 partition.name().topic(), partition.name().partition(), wanted);
+        // The internal topic gets more or fewer replicas when the number of nodes changes.
+        boolean mayBeResized = clients.checker().isCoordinator(partition.groupId());
         clients.connect(0, prng)
                 .call(api -> api.changeCluster(change, answer -> {
                     if (answer instanceof Result.Refused<ClusterChange.Accepted> refused) {
                         Reason reason = refused.refusal().reason();
                         clients.verdict()
                                 .require(
-                                        reason != Reason.INTERNAL && reason != Reason.INVALID_ARGUMENT,
+                                        reason != Reason.INTERNAL
+                                                && (mayBeResized || reason != Reason.INVALID_ARGUMENT),
                                         Invariant.ANSWER_PLAUSIBLE,
                                         "a move of " + partition.name() + " to " + wanted + " was refused: "
                                                 + refused.refusal());

@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
  * Repeatedly creates, writes, reads and deletes a topic with the same name. A request for the new topic must never
  * reach the deleted one on a node with an outdated registry. At the end the topic is deleted.
  */
-final class TopicChurn {
-    private static final String TOPIC = "scratch";
+public final class TopicChurn {
+    public static final String TOPIC = "scratch";
+
     private static final int LIFE_MILLIS_MAX = 1_000;
     private static final int PARTITIONS = 2;
 

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /** Starts and stops all clients of a run. They create topics during the faults, then write and read them. */
 public final class Workload {
@@ -35,11 +36,23 @@ public final class Workload {
     private final List<ReplicaBrowser> browsers = new ArrayList<>();
     private final List<Trimmer> trimmers = new ArrayList<>();
     private final List<Mover> movers = new ArrayList<>();
+    private final List<Addition> additions = new ArrayList<>();
     private Optional<NodeChurn> nodes = Optional.empty();
     private Optional<Prng> lingering = Optional.empty();
     private Optional<Prng> racing = Optional.empty();
     private boolean hasProbingReaders;
     private boolean finished;
+
+    /** Further clients. Their methods are called by those of the same name in {@link Workload}. */
+    public interface Addition {
+        void start();
+
+        void finish();
+
+        void checkAgain();
+
+        List<String> unfinished();
+    }
 
     public Workload(SimulationOptions options, Clients clients, TrueTime trueTime, Prng prng) {
         this.trueTime = trueTime;
@@ -69,17 +82,23 @@ public final class Workload {
         racing = Optional.of(racePrng);
     }
 
+    public void add(Addition addition) {
+        additions.add(addition);
+    }
+
+    /** The names of the topics that are created and never deleted. */
+    public List<String> topics() {
+        return IntStream.range(0, options.topics())
+                .mapToObj(number -> "topic-" + number)
+                .toList();
+    }
+
     public void start() {
+        additions.forEach(Addition::start);
         nodes.ifPresent(NodeChurn::start);
-        for (int i = 0; i < options.topics(); i++) {
+        for (String topic : topics()) {
             TopicCreator creator = new TopicCreator(
-                    "topic-" + i,
-                    options.partitions(),
-                    options.replicationFactor(),
-                    0,
-                    clients,
-                    prng.split(),
-                    this::onTopic);
+                    topic, options.partitions(), options.replicationFactor(), 0, clients, prng.split(), this::onTopic);
             creators.add(creator);
             clients.time().schedule(1_000_000L * prng.nextInt(FIRST_TOPIC_MILLIS_MAX), "topic-wanted", creator::start);
         }
@@ -131,17 +150,7 @@ public final class Workload {
             reader.start();
         }
         startTailReader(partition.name() + "-t", partition, ReadConsistency.LEADER);
-        if (!finished && options.workload().moveMillis() > 0 && options.nodes() > options.replicationFactor()) {
-            Mover mover = new Mover(
-                    partition,
-                    options.nodes(),
-                    options.replicationFactor(),
-                    clients,
-                    prng.split(),
-                    options.workload().moveMillis());
-            movers.add(mover);
-            mover.start();
-        }
+        keepMoving(partition, options.replicationFactor());
         if (options.workload().trimMillis() > 0) {
             Trimmer trimmer = new Trimmer(
                     partition, clients, prng.split(), options.workload().trimMillis());
@@ -167,6 +176,21 @@ public final class Workload {
                     new ConditionalWriter(partition.name() + "-c" + i, partition, clients, racePrng.split());
             conditionalWriters.add(writer);
             writer.start();
+        }
+    }
+
+    /** Adds a {@link Mover} to the partition, if this run has moves. */
+    public void keepMoving(SimulatedPartition partition, int replicas) {
+        if (!finished && options.workload().moveMillis() > 0 && options.nodes() > replicas) {
+            Mover mover = new Mover(
+                    partition,
+                    options.nodes(),
+                    replicas,
+                    clients,
+                    prng.split(),
+                    options.workload().moveMillis());
+            movers.add(mover);
+            mover.start();
         }
     }
 
@@ -202,10 +226,26 @@ public final class Workload {
         movers.forEach(Mover::finish);
         churn.finish();
         nodes.ifPresent(NodeChurn::finish);
+        additions.forEach(Addition::finish);
+    }
+
+    /** Asks once more for the state that must have survived a fault after the end. */
+    public void checkAgain() {
+        additions.forEach(Addition::checkAgain);
     }
 
     /** Describes the requests that still wait for an answer; empty when all are done. */
     public List<String> unfinished() {
+        List<String> waiting = unfinishedWritersAndOperators();
+        additions.forEach(addition -> waiting.addAll(addition.unfinished()));
+        return waiting;
+    }
+
+    public boolean writersAndOperatorsAreDone() {
+        return unfinishedWritersAndOperators().isEmpty();
+    }
+
+    private List<String> unfinishedWritersAndOperators() {
         List<String> waiting = new ArrayList<>(churn.unfinished());
         nodes.ifPresent(operator -> waiting.addAll(operator.unfinished()));
         creators.stream().filter(creator -> !creator.isDone()).forEach(creator -> waiting.add(creator.toString()));

@@ -14,6 +14,8 @@ import java.util.Locale;
 enum Harness {
     /** Whole clusters and their clients: nodes, network, disks. */
     CLUSTER(SeedRun.class, Invariant.values()),
+    /** Whole clusters, each with consumer groups. */
+    CONSUMERS(SeedRun.WithConsumerGroups.class, Invariant.values()),
     /** Only Raft cores, with disks in memory. This runs hundreds of times as many schedules in the same time. */
     CORE(RandomScheduleRun.class, ProtocolProperty.values()),
     /** One log store, on a disk that loses power, rots, or misdirects writes between logs. */

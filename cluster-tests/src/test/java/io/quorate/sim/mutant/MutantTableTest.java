@@ -108,7 +108,7 @@ class MutantTableTest {
 
     private String hunt(Mutant mutant) {
         MutantHunt hunt = new MutantHunt(mutant);
-        int times = mutant.by() == Harness.CLUSTER ? 1 : SMALL_HARNESS;
+        int times = mutant.by() == Harness.CLUSTER || mutant.by() == Harness.CONSUMERS ? 1 : SMALL_HARNESS;
         if (mutant.isControl()) {
             int seeds = Math.max(CONTROL_SEEDS * times, worst.getOrDefault(mutant.by(), 0));
             hunt.run(1, seeds);

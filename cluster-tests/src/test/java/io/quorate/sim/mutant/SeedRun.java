@@ -2,7 +2,10 @@
 package io.quorate.sim.mutant;
 
 import io.quorate.sim.PlotRun;
+import io.quorate.sim.run.Simulation;
 import io.quorate.sim.run.SimulationFailure;
+import io.quorate.sim.scenario.Scenario;
+import io.quorate.sim.time.Timeline;
 import java.util.function.LongFunction;
 
 /** Runs one seed in a mutant's class loader. The result is text, because the caller cannot use those classes. */
@@ -22,8 +25,20 @@ public final class SeedRun implements LongFunction<String> {
     /** Returns the name of the broken invariant, the exception if the simulator failed, or "" if the run passed. */
     @Override
     public String apply(long seed) {
+        return outcomeOf(() -> PlotRun.run(seed, plot));
+    }
+
+    /** Gives every seed consumer groups. */
+    public static final class WithConsumerGroups implements LongFunction<String> {
+        @Override
+        public String apply(long seed) {
+            return outcomeOf(() -> Simulation.run(Scenario.ofSeed(seed).withConsumerGroups(true), new Timeline(false)));
+        }
+    }
+
+    private static String outcomeOf(Runnable run) {
         try {
-            PlotRun.run(seed, plot);
+            run.run();
             return "";
         } catch (SimulationFailure failure) {
             return failure.invariant().name();
