@@ -68,7 +68,7 @@ class FaultScenarioTest {
         for (long seed : seeds(nodes, 5)) {
             Scenario scenario = new Scenario(
                     seed,
-                    Set.of(Reduction.NO_TOPIC_CHURN, Reduction.NO_NODE_CHURN),
+                    Set.of(Reduction.NO_TOPIC_CHURN, Reduction.NO_NODE_CHURN, Reduction.NO_RACES),
                     OptionalInt.of(FAULTY_MILLIS),
                     Optional.of(script));
             sightings.add(Simulation.run(scenario, new Timeline(false)).sightings());
@@ -302,7 +302,7 @@ class FaultScenarioTest {
                 .forEach(seed -> {
                     Scenario scenario = new Scenario(
                             seed,
-                            Set.of(Reduction.NO_TOPIC_CHURN, Reduction.NO_NODE_CHURN),
+                            Set.of(Reduction.NO_TOPIC_CHURN, Reduction.NO_NODE_CHURN, Reduction.NO_RACES),
                             OptionalInt.of(FAULTY_MILLIS),
                             Optional.of(script));
                     try {

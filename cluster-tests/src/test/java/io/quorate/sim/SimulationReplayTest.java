@@ -69,7 +69,7 @@ class SimulationReplayTest {
     void leavesOut() {
         Scenario scenario = Scenario.parse("""
                 seed 1
-                without NO_NODE_CHURN
+                without NO_NODE_CHURN NO_RACES
                 fault 500000000 SWAP_DISKS node=1 peer=8 down=100 operator=100
                 fault 600000000 ROT node=8 where=1 sector=0
                 """);

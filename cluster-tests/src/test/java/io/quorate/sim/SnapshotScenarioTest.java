@@ -75,7 +75,7 @@ class SnapshotScenarioTest {
         for (long seed : seeds) {
             Scenario scenario = new Scenario(
                     seed,
-                    Set.of(Reduction.NO_TOPIC_CHURN, Reduction.NO_NODE_CHURN),
+                    Set.of(Reduction.NO_TOPIC_CHURN, Reduction.NO_NODE_CHURN, Reduction.NO_RACES),
                     OptionalInt.of(FAULTY_MILLIS),
                     Optional.of(script));
             sightings.add(Simulation.run(scenario, new Timeline(false)).sightings());

@@ -156,7 +156,7 @@ public final class Simulation {
         Prng racePrng = new Prng(scenario.seed() ^ RACE_SALT);
         if (racePrng.nextInt(RACES_IN_ONE_RUN_OF) == 0
                 && scenario.plot() == Plot.NONE
-                && !scenario.reductions().contains(Reduction.NO_PLAIN_WRITERS)) {
+                && !scenario.reductions().contains(Reduction.NO_RACES)) {
             workload.letWritersRace(racePrng);
         }
         DiskReplacement diskReplacement = new DiskReplacement(

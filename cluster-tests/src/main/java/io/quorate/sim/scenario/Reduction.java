@@ -7,6 +7,7 @@ public enum Reduction {
     NO_TOPIC_CHURN,
     NO_MOVES,
     NO_NODE_CHURN,
+    NO_RACES,
     ONE_TOPIC,
     ONE_PARTITION,
     NO_PLAIN_WRITERS,
