@@ -15,6 +15,7 @@ import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 /**
@@ -22,6 +23,11 @@ import java.util.function.Function;
  * disk, so that it can end the node without any of its code for a stop.
  */
 final class NodeRun {
+    private static final int RUNS_PER_COLLECTION = 4;
+
+    /** The runs in this JVM that have ended since the test kit last asked for a garbage collection. */
+    private static final AtomicInteger UNCOLLECTED = new AtomicInteger();
+
     private final RevocableDisk disk = new RevocableDisk(new NioDisk());
     private final QuorateServer server;
     private final EventLoop loop;
@@ -30,6 +36,7 @@ final class NodeRun {
     private volatile boolean killed;
 
     NodeRun(ServerOptions options) {
+        freeEndedRuns();
         CompletableFuture<Seams> real = new CompletableFuture<>();
         server = QuorateServer.start(options, seams -> {
             real.complete(seams);
@@ -37,6 +44,17 @@ final class NodeRun {
         });
         loop = real.join().loop();
         transport = (GrpcTransport) real.join().transport();
+    }
+
+    /**
+     * Netty frees the socket buffers of a server only when they are collected. They lie outside of the heap, so they
+     * cause no collection themselves. On Java 25 Netty fails at its limit without asking for one.
+     */
+    private static void freeEndedRuns() {
+        if (UNCOLLECTED.get() >= RUNS_PER_COLLECTION) {
+            UNCOLLECTED.set(0);
+            System.gc();
+        }
     }
 
     QuorateServer server() {
@@ -101,6 +119,7 @@ final class NodeRun {
         boolean interrupted = Thread.interrupted();
         ending.run();
         disk.closeAll();
+        UNCOLLECTED.incrementAndGet();
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
