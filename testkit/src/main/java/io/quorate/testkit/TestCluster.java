@@ -210,19 +210,19 @@ public final class TestCluster implements AutoCloseable {
     /** Waits for the nodes that take part, unless they are too few to get ready. */
     void awaitReady() {
         Patience.until(
-                () -> !hasMajority() || !ask(this::isReady).contains(false),
+                () -> !hasMajority()
+                        || !ask(NodeApi::isReady).contains(false)
+                                && ask(NodeApi::view).stream().allMatch(this::isSettled),
                 () -> "the cluster is not ready: " + nodes);
     }
 
-    /** A new cluster turns its features on, and learns its addresses, a moment after its first election. */
-    private boolean isReady(NodeApi node) {
-        if (!node.isReady()) {
-            return false;
-        }
-        ClusterView view = node.view();
+    /** Nodes connect to each other, learn their addresses and turn features on a moment after the first election. */
+    private boolean isSettled(ClusterView view) {
         return view.nodes().stream()
-                .allMatch(peer -> peer.featureLevel().orElse(0) <= view.featureLevel()
-                        && !(peer.up() && peer.clientAddress().isEmpty()));
+                .filter(peer -> nodes.stream().anyMatch(node -> node.id() == peer.nodeId() && node.takesPart()))
+                .allMatch(peer -> peer.up()
+                        && !peer.clientAddress().isEmpty()
+                        && peer.featureLevel().orElse(0) <= view.featureLevel());
     }
 
     private static Function<ClusterView, Stream<GroupView>> groupsOf(String topic) {

@@ -33,7 +33,8 @@ class TestClusterTest {
     @Test
     @DisplayName("keeps its records through many kills and restarts, and does not run out of memory")
     void manyRestarts() {
-        try (TestCluster cluster = TestCluster.start(1)) {
+        try (TestCluster cluster =
+                TestCluster.start(TestClusterConfig.ofNodes(1).withHttp())) {
             cluster.createTopic("kept", 1);
             for (int round = 0; round < RESTARTS; round++) {
                 cluster.node(1).kill();
@@ -54,7 +55,7 @@ class TestClusterTest {
     @DisplayName("leaves no threads and no files, whatever faults it has, even if the test was interrupted")
     void leavesNothing() throws IOException {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
-        TestCluster cluster = TestCluster.start(TestClusterConfig.ofNodes(3));
+        TestCluster cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withHttp());
         cluster.createTopic("left", 2);
         Producer producer = cluster.client().producer("left", ProducerConfig.DEFAULT);
         cluster.node(1).kill();
