@@ -24,6 +24,7 @@
     <module>node</module>
     <module>cli</module>
     <module>testkit</module>
+    <module>examples</module>
     <module>cluster-tests</module>
     <module>benchmarks</module>
   </modules>
@@ -234,6 +235,11 @@
             <artifactId>jaxb-runtime</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.h2database</groupId>
+        <artifactId>h2</artifactId>
+        <version>2.5.252</version>
       </dependency>
       <dependency>
         <groupId>org.openjdk.jmh</groupId>

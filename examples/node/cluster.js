@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import grpc from '@grpc/grpc-js';
+import { loadSync } from '@grpc/proto-loader';
+
+const protos = loadSync(['quorate/v1/log_service.proto', 'quorate/v1/topic_service.proto'], {
+  includeDirs: [fileURLToPath(new URL('../../proto/src/main/protobuf', import.meta.url))],
+  longs: String, // A number cannot hold 64 bits.
+  defaults: true,
+});
+const { LogService, TopicService } = grpc.loadPackageDefinition(protos).quorate.v1;
+
+const CHANNEL = { 'grpc.max_reconnect_backoff_ms': 1000, 'grpc.max_receive_message_length': 32 << 20 };
+// gRPC reports a broken connection or a silent node with one of these codes.
+const NO_ANSWER = ['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'CANCELLED', 'INTERNAL', 'UNKNOWN'];
+
+/** Talks to one node until that node fails, and then to the next. Any node finds the leader. */
+export class Cluster {
+  constructor(addresses) {
+    this.nodes = addresses.map((address) => ({
+      log: new LogService(address, grpc.credentials.createInsecure(), CHANNEL),
+      topics: new TopicService(address, grpc.credentials.createInsecure(), CHANNEL),
+    }));
+  }
+
+  /** Sends the same request until it is answered, for a minute at most. */
+  async call(service, method, request) {
+    const giveUp = performance.now() + 60_000;
+    for (;;) {
+      const stub = this.nodes[0][service];
+      try {
+        return await promisify(stub[method]).call(stub, request, { deadline: Date.now() + 10_000 });
+      } catch (error) {
+        if (performance.now() > giveUp) throw error;
+        await this.recover(error);
+      }
+    }
+  }
+
+  /** Waits and turns to the next node. Throws the error if another attempt cannot help. */
+  async recover(error) {
+    const trailer = (name) => error.metadata?.get(name)[0];
+    const retryable = trailer('quorate-retryable');
+    if (retryable ? retryable !== 'true' : !NO_ANSWER.includes(grpc.status[error.code])) throw error;
+    console.error(`retrying: ${error.details}`);
+    this.nodes.push(this.nodes.shift());
+    await sleep(Number(trailer('quorate-retry-ms') ?? 100));
+  }
+
+  /** Names a partition. The group id keeps requests away from a later topic with the same name. */
+  async partition(topic, partition) {
+    const described = await this.call('topics', 'describeTopic', { topic });
+    return { topic, partition, groupId: described.topic.partitions[partition].groupId };
+  }
+}

@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Talks to one node until that node fails, and then to the next. Any node finds the leader."""
+import asyncio
+import collections
+import sys
+import time
+
+import grpc
+from quorate.v1.log_service_pb2_grpc import LogServiceStub
+from quorate.v1.topic_service_pb2 import DescribeTopicRequest
+from quorate.v1.topic_service_pb2_grpc import TopicServiceStub
+
+CHANNEL = [("grpc.max_reconnect_backoff_ms", 1000), ("grpc.max_receive_message_length", 32 << 20)]
+# gRPC reports a broken connection or a silent node with one of these codes.
+NO_ANSWER = {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "INTERNAL", "UNKNOWN"}
+
+Node = collections.namedtuple("Node", "log topics")
+
+
+class Cluster:
+    def __init__(self, addresses):
+        channels = [grpc.aio.insecure_channel(address, CHANNEL) for address in addresses]
+        self.nodes = collections.deque(Node(LogServiceStub(each), TopicServiceStub(each)) for each in channels)
+
+    async def call(self, method_of, request):
+        """Sends the same request until it is answered, for a minute at most."""
+        give_up = time.monotonic() + 60
+        while True:
+            try:
+                return await method_of(self.nodes[0])(request, timeout=10)
+            except grpc.RpcError as error:
+                if time.monotonic() > give_up:
+                    raise
+                await self.recover(error)
+
+    async def recover(self, error):
+        """Waits and turns to the next node. Raises the error if another attempt cannot help."""
+        trailers = {name: value for name, value in error.trailing_metadata() or ()}
+        retryable = trailers.get("quorate-retryable")
+        if not (retryable == "true" if retryable else error.code().name in NO_ANSWER):
+            raise error
+        self.next_node(error.details())
+        await asyncio.sleep(int(trailers.get("quorate-retry-ms", 100)) / 1000)
+
+    def next_node(self, why):
+        print("retrying:", why, file=sys.stderr)
+        self.nodes.rotate(-1)
+
+    async def partition(self, topic, partition):
+        """Names a partition. The group id keeps requests away from a later topic with the same name."""
+        described = await self.call(lambda node: node.topics.DescribeTopic, DescribeTopicRequest(topic=topic))
+        return {"topic": topic, "partition": partition, "group_id": described.topic.partitions[partition].group_id}

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.examples;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.gson.JsonParser;
+import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestNode;
+import io.quorate.testkit.WithQuorate;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The election timeout is long, so that a busy machine causes no election before the test's own. */
+@DisplayName("The writer and the reader")
+@WithQuorate(nodes = 3, http = true, settings = "raft.election_timeout_ticks=50")
+@DisabledOnOs(OS.WINDOWS)
+@Timeout(300)
+class LanguagesTest {
+    private final TestCluster cluster;
+
+    LanguagesTest(TestCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @EnumSource
+    @DisplayName("lose, double and reorder nothing if the leader dies between a commit and its answer:")
+    void leaderKilled(Language language) throws Exception {
+        language.prepare();
+        throughFault(language, new WatchedLog(cluster, "killed-" + language), TestNode::kill);
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @EnumSource
+    @EnabledIfSystemProperty(
+            named = "quorate.hangs",
+            matches = "true",
+            disabledReason = "waits for time limits: -Dquorate.hangs=true")
+    @DisplayName("do the same if the leader hangs instead:")
+    void leaderPaused(Language language) throws Exception {
+        language.prepare();
+        throughFault(language, new WatchedLog(cluster, "paused-" + language), TestNode::pause);
+    }
+
+    private void throughFault(Language language, WatchedLog log, Consumer<TestNode> fault) throws Exception {
+        // The script starts several processes for each record.
+        int half = language == Language.SHELL ? 5 : 500;
+        List<String> lines = IntStream.range(0, 2 * half)
+                .mapToObj(n -> n + " \"grüß\"\t\\n %s $HOME 🙂 ")
+                .toList();
+        try (Program writer = language.start("write", log.leaderFirst(), log.topic());
+                Program reader = language.start("read", log.leaderFirst(), log.topic())) {
+            writer.type(text(lines.subList(0, half - 1)));
+            List<String> printed = reader.nextLines(half - 1);
+            writer.type(text(lines.subList(half - 1, half)));
+            printed.addAll(reader.nextLines(1));
+            awaitAcknowledgement(writer, half - 1);
+
+            log.leader().mute();
+            writer.type(text(lines.subList(half, half + 2)));
+            log.awaitCommitted(half + 1);
+            assertEquals(log.leader(), cluster.leader(log.topic(), 0));
+            fault.accept(log.leader());
+            writer.type(text(lines.subList(half + 2, lines.size())));
+
+            List<String> answers = writer.succeed();
+            printed.addAll(reader.nextLines(half));
+            assertEquals(lines, log.values());
+            assertEquals(lines, fields(printed, "value"));
+            assertEquals("true", fields(answers, "duplicate").get(0), "the fault must hit the writer");
+            assertTrue(reader.errors().contains("retrying"), "the fault must hit the reader");
+        }
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @EnumSource
+    @DisplayName("work at a follower, keep all bytes, go on from a position, and refuse one of a deleted topic:")
+    void positions(Language language) throws Exception {
+        language.prepare();
+        WatchedLog log = new WatchedLog(cluster, "positions-" + language);
+        List<TestNode> follower = log.leaderFirst().subList(1, 2);
+        List<String> lines = List.of("", "Latin-1: é", "CRLF\r", "no end of line");
+        try (Program writer = language.start("write", follower, log.topic())) {
+            writer.type(String.join("\n", lines).getBytes(ISO_8859_1));
+            writer.succeed();
+        }
+        assertEquals(
+                lines,
+                log.records().stream()
+                        .map(record -> new String(record.value(), ISO_8859_1))
+                        .toList());
+
+        long group = cluster.client()
+                .admin()
+                .describeTopic(log.topic())
+                .partitions()
+                .get(0)
+                .groupId();
+        try (Program reader = language.start("read", follower, log.topic(), group + ":2")) {
+            List<String> printed = reader.nextLines(2);
+            assertEquals(lines.subList(2, 4), fields(printed, "value"));
+            assertEquals(List.of(group + ":3", group + ":4"), fields(printed, "position"));
+        }
+
+        cluster.client().admin().deleteTopic(log.topic());
+        cluster.createTopic(log.topic(), 1);
+        try (Program reader = language.start("read", follower, log.topic(), group + ":0")) {
+            assertEquals(1, reader.finish());
+            assertTrue(reader.errors().contains("TOPIC_RECREATED"), reader.errors());
+        }
+    }
+
+    private static void awaitAcknowledgement(Program writer, long baseOffset) throws Exception {
+        long acknowledged;
+        do {
+            acknowledged =
+                    Long.parseLong(fields(writer.nextLines(1), "baseOffset").get(0));
+        } while (acknowledged < baseOffset);
+    }
+
+    private static byte[] text(List<String> lines) {
+        return (String.join("\n", lines) + "\n").getBytes(UTF_8);
+    }
+
+    private static List<String> fields(List<String> jsonLines, String name) {
+        return jsonLines.stream()
+                .map(line ->
+                        JsonParser.parseString(line).getAsJsonObject().get(name).getAsString())
+                .toList();
+    }
+}

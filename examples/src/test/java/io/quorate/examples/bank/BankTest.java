@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.examples.bank;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.client.LogRecord;
+import io.quorate.client.PartitionWriter;
+import io.quorate.client.ProducerConfig;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.ReceivedRecord;
+import io.quorate.examples.WatchedLog;
+import io.quorate.examples.bank.Accounts.Booked;
+import io.quorate.examples.bank.Accounts.Decision;
+import io.quorate.examples.bank.Accounts.Declined;
+import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.WithQuorate;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.Timeout;
+
+@DisplayName("The bank")
+@WithQuorate(nodes = 3, settings = "raft.election_timeout_ticks=50")
+@Timeout(120)
+class BankTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private QuorateClient client;
+    private WatchedLog log;
+    private DataSource database;
+
+    @BeforeEach
+    void topicAndDatabase(TestCluster cluster, TestInfo test) throws SQLException {
+        client = cluster.client();
+        log = new WatchedLog(cluster, test.getTestMethod().orElseThrow().getName());
+        database = Bank.newDatabase(log.topic());
+    }
+
+    @AfterEach
+    void endThreads() {
+        threads.shutdownNow();
+    }
+
+    @Test
+    @DisplayName("pays out each cent once while two instances compete and the leader dies")
+    void commands() throws Exception {
+        try (Accounts first = new Accounts(client, log.topic());
+                Accounts second = new Accounts(client, log.topic())) {
+            Booking deposit = booking(40);
+            first.book(deposit);
+            Semaphore answered = new Semaphore(0);
+            List<Future<Decision>> decisions = new ArrayList<>();
+            // Each instance may send 10 commands before the kill, and the kill comes after 5 answers.
+            CountDownLatch killed = new CountDownLatch(1);
+            for (int n = 0; n < 50; n++) {
+                Accounts instance = n % 2 == 0 ? first : second;
+                boolean late = n >= 20;
+                decisions.add(threads.submit(() -> {
+                    if (late) {
+                        killed.await();
+                    }
+                    Decision decision = instance.book(booking(-1));
+                    answered.release();
+                    return decision;
+                }));
+            }
+            answered.acquire(5);
+
+            log.leader().kill();
+            killed.countDown();
+
+            List<Decision> made = new ArrayList<>();
+            for (Future<Decision> decision : decisions) {
+                made.add(decision.get());
+            }
+            assertEquals(10, Collections.frequency(made, new Declined(0)));
+            assertTrue(
+                    made.containsAll(
+                            LongStream.rangeClosed(1, 40).mapToObj(Booked::new).toList()),
+                    made::toString);
+            assertEquals(new Booked(0), second.book(deposit), "a repeated command gets its first answer");
+            List<ReceivedRecord> records = log.records();
+            assertEquals(41, records.size());
+            assertTrue(records.get(1).generation() < records.get(40).generation(), "the kill must hit the middle");
+        }
+    }
+
+    @Test
+    @DisplayName("serves a balance that says how old it is while the leader is away, and then catches up")
+    void projection() throws Exception {
+        try (Balances balances = new Balances(client, log.topic());
+                PartitionWriter writer = client.writer(log.topic(), 0, ProducerConfig.DEFAULT)) {
+            threads.execute(balances::run);
+            writer.append(deposits(1, 50)).join();
+            balances.including(49, "alice", PATIENCE);
+            writer.append(deposits(51, 100)).join();
+            balances.including(99, "alice", PATIENCE);
+
+            log.leader().mute();
+            writer.append(deposits(101, 200));
+            log.awaitCommitted(200);
+            Balances.Balance stale = balances.of("alice");
+            assertThrows(TimeoutException.class, () -> balances.including(199, "alice", Duration.ofMillis(50)));
+            Duration staleness = balances.of("alice").staleness().orElseThrow();
+            log.leader().kill();
+
+            assertEquals(5_050, stale.cents());
+            assertEquals(100, stale.nextOffset());
+            assertTrue(staleness.toMillis() >= 50, staleness::toString);
+            assertEquals(20_100, balances.including(199, "alice", PATIENCE).cents());
+        }
+    }
+
+    @Test
+    @DisplayName(
+            "writes each line of a statement once, although the leader dies and the consumer fails in a transaction")
+    void statements() throws Exception {
+        try (PartitionWriter writer = client.writer(log.topic(), 0, ProducerConfig.DEFAULT);
+                Statements failing = new Statements(client, log.topic(), database)) {
+            sql("ALTER TABLE statement_lines ADD CONSTRAINT fault CHECK (cents <> 150)");
+            Future<?> running = start(failing);
+            writer.append(deposits(1, 100)).join();
+            awaitLines(100, running);
+
+            log.leader().mute();
+            writer.append(deposits(101, 200));
+            log.awaitCommitted(200);
+            log.leader().kill();
+
+            assertInstanceOf(
+                    SQLException.class,
+                    assertThrows(ExecutionException.class, running::get).getCause());
+        }
+        sql("ALTER TABLE statement_lines DROP CONSTRAINT fault");
+        try (Statements successor = new Statements(client, log.topic(), database)) {
+            awaitLines(200, start(successor));
+        }
+
+        assertEquals(numbers(1, 200), column("SELECT cents FROM statement_lines ORDER BY booking"));
+        assertEquals(
+                numbers(1, 200).stream()
+                        .map(cents -> "alice: " + cents + " cents")
+                        .toList(),
+                column("SELECT message FROM outbox ORDER BY log_offset"));
+    }
+
+    @Test
+    @DisplayName(
+            "publishes each row of the outbox once, although the leader dies before its answer and a relay fails before its delete")
+    void outbox() throws Exception {
+        try (OutboxRelay failing = new OutboxRelay(client, log.topic(), database)) {
+            enqueue(numbers(1, 50));
+            failing.drain();
+            enqueue(numbers(51, 300));
+            sql("CREATE TABLE fault (held BIGINT REFERENCES outbox); INSERT INTO fault VALUES (200)");
+
+            log.leader().mute();
+            Future<?> draining = threads.submit(() -> assertThrows(SQLException.class, failing::drain));
+            log.awaitCommitted(150);
+            log.leader().kill();
+            draining.get();
+        }
+        sql("DROP TABLE fault");
+        try (OutboxRelay successor = new OutboxRelay(client, log.topic(), database)) {
+            successor.drain();
+        }
+
+        assertEquals(numbers(1, 300), log.values());
+        assertEquals(List.of(), column("SELECT message FROM outbox"));
+    }
+
+    @Test
+    @DisplayName("runs as a whole")
+    void whole() throws Exception {
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+
+        Bank.run(client, "bank", new PrintStream(printed, true, UTF_8));
+
+        assertLinesMatch(
+                List.of(
+                        "book 100: Booked[offset=0]",
+                        "  Balance.cents=100, nextOffset=1, .*",
+                        "book -30: Booked[offset=1]",
+                        "  Balance.cents=70, nextOffset=2, .*",
+                        "book -80: Declined[balanceCents=70]",
+                        "notice to alice: 100 cents",
+                        "notice to alice: -30 cents"),
+                printed.toString(UTF_8).lines().toList());
+    }
+
+    private static Booking booking(long cents) {
+        return new Booking(UUID.randomUUID(), "alice", cents);
+    }
+
+    private static List<LogRecord> deposits(int firstCents, int lastCents) {
+        return LongStream.rangeClosed(firstCents, lastCents)
+                .mapToObj(cents -> booking(cents).toRecord())
+                .toList();
+    }
+
+    private static List<String> numbers(int first, int last) {
+        return IntStream.rangeClosed(first, last).mapToObj(Integer::toString).toList();
+    }
+
+    private Future<?> start(Statements statements) {
+        return threads.submit(() -> {
+            statements.run();
+            return null;
+        });
+    }
+
+    /** The database tells nobody about new rows. Between two looks, this waits for a failure of the consumer. */
+    private void awaitLines(int count, Future<?> consumer) throws SQLException {
+        while (column("SELECT cents FROM statement_lines").size() < count) {
+            assertThrows(TimeoutException.class, () -> consumer.get(10, TimeUnit.MILLISECONDS));
+        }
+    }
+
+    private void enqueue(List<String> messages) throws SQLException {
+        try (Connection transaction = database.getConnection()) {
+            transaction.setAutoCommit(false);
+            OutboxRelay.enqueue(transaction, "never committed");
+            transaction.rollback();
+            for (String message : messages) {
+                OutboxRelay.enqueue(transaction, message);
+            }
+            transaction.commit();
+        }
+    }
+
+    private void sql(String command) throws SQLException {
+        try (Connection connection = database.getConnection();
+                Statement statement = connection.createStatement()) {
+            statement.execute(command);
+        }
+    }
+
+    private List<String> column(String query) throws SQLException {
+        List<String> values = new ArrayList<>();
+        try (Connection connection = database.getConnection();
+                Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(query)) {
+            while (row.next()) {
+                values.add(row.getString(1));
+            }
+        }
+        return values;
+    }
+}
