@@ -22,20 +22,25 @@ public final class WatchedLog {
     private final String topic;
     private final List<TestNode> leaderFirst;
 
-    public WatchedLog(TestCluster cluster, String topic) {
+    public WatchedLog(TestCluster cluster, String prefix) {
         this.cluster = cluster;
-        this.topic = topic;
-        cluster.createTopic(topic, 1);
-        // Any other leader would soon hand over to the preferred one, in the middle of the test.
-        Admin admin = cluster.client().admin();
-        TestNode leader = cluster.node(
-                admin.describeTopic(topic).partitions().get(0).replicas().get(0));
-        do {
-            admin.tail(topic, 0);
-        } while (!cluster.leader(topic, 0).equals(leader));
+        topic = topicWithStableLeader(cluster, prefix);
+        TestNode leader = cluster.leader(topic, 0);
         leaderFirst = cluster.nodes().stream()
                 .sorted(Comparator.comparing(node -> !node.equals(leader)))
                 .toList();
+    }
+
+    /** Any replica may win the first election. All but the preferred one would hand over in the middle of the test. */
+    private static String topicWithStableLeader(TestCluster cluster, String prefix) {
+        for (int attempt = 1; ; attempt++) {
+            String topic = prefix + "-" + attempt;
+            Admin.TopicInfo created = cluster.client().admin().createTopic(topic, 1, 0);
+            int preferred = created.partitions().get(0).replicas().get(0);
+            if (cluster.leader(topic, 0).id() == preferred) {
+                return topic;
+            }
+        }
     }
 
     public String topic() {
