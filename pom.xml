@@ -22,6 +22,7 @@
     <module>log-store</module>
     <module>client</module>
     <module>node</module>
+    <module>simulator</module>
     <module>cli</module>
     <module>testkit</module>
     <module>examples</module>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>quorate-cluster-tests</artifactId>
   <name>Quorate :: cluster-tests</name>
-  <description>The simulator, fault injection, checkers and container tests.</description>
+  <description>Tests of real processes and containers, of the manual and of the architecture.</description>
 
   <properties>
     <quorate.unpublished>true</quorate.unpublished>
@@ -18,17 +18,6 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-cli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-log-store</artifactId>
-      <type>test-jar</type>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-raft</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -10,8 +10,8 @@
   </appender>
   <!-- Warns that containers are cleaned up by the tests themselves, which is intended. -->
   <logger name="org.testcontainers" level="ERROR"/>
-  <!-- Simulated nodes fail by the thousand, and say so: see them with -Dsim.log=INFO. -->
-  <logger name="io.quorate.node" level="${sim.log:-OFF}"/>
+  <!-- Nodes in this JVM are made to fail, and say so: see them with -Dnode.log=INFO. -->
+  <logger name="io.quorate.node" level="${node.log:-OFF}"/>
   <!-- Live tests log their measurements with -Dlive.log=INFO. -->
   <logger name="io.quorate.live" level="${live.log:-WARN}"/>
   <root level="WARN">

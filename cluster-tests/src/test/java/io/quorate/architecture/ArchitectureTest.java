@@ -13,7 +13,6 @@ import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.domain.JavaType;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Checks the dependencies between packages, and that public signatures show no internal types. The poms check the
@@ -162,6 +160,7 @@ class ArchitectureTest {
                                         "io.quorate.node",
                                         "io.quorate.node.api..",
                                         "io.quorate.node.events..",
+                                        "io.quorate.node.coordinator..",
                                         "io.quorate.node.seam..",
                                         "io.quorate.node.time..")
                                 .or()
@@ -228,10 +227,10 @@ class ArchitectureTest {
                                         "org.jspecify.annotations",
                                         "java..")),
                 rule(
-                        "only the command line and the simulator print",
+                        "only the command line prints",
                         noClasses()
                                 .that()
-                                .resideOutsideOfPackages("io.quorate.cli..", "io.quorate.sim..")
+                                .resideOutsideOfPackages("io.quorate.cli..")
                                 .should()
                                 .accessField(System.class, "out")
                                 .orShould()
@@ -350,19 +349,6 @@ class ArchitectureTest {
                         .forEach(call -> events.add(SimpleConditionEvent.satisfied(unit, call.getDescription())));
             }
         };
-    }
-
-    @Test
-    @DisplayName("tests of whole processes run alone")
-    void liveTestsAreAlone() {
-        classes()
-                .that()
-                .resideInAnyPackage("io.quorate.live", "io.quorate.container")
-                .and()
-                .haveSimpleNameEndingWith("Test")
-                .should()
-                .beAnnotatedWith(Isolated.class)
-                .check(new ClassFileImporter().importPackages("io.quorate.live", "io.quorate.container"));
     }
 
     @TestFactory

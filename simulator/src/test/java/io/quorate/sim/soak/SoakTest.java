@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the soak itself. This command starts a long soak:
  *
  * <pre>
- *   mvn -pl cluster-tests -am test -Dtest=SoakTest -Dsurefire.failIfNoSpecifiedTests=false \\
+ *   mvn -pl simulator -am test -Dtest=SoakTest -Dsurefire.failIfNoSpecifiedTests=false \\
  *       -Dsoak.seeds=10000 [-Dsoak.first=1000000] [-Dsoak.processes=2]
  * </pre>
  */

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * Runs many simulated clusters, each from its own seed.
  *
  * <pre>
- *   the default seeds   mvn -pl cluster-tests -am test -Dtest=SimulationTest -Dsurefire.failIfNoSpecifiedTests=false
+ *   the default seeds   mvn -pl simulator -am test -Dtest=SimulationTest -Dsurefire.failIfNoSpecifiedTests=false
  *   replay one seed     ... -Dsim.seed=0x5EED
  *   shorten a failure   ... -Dsim.seed=0x5EED -Dsim.minimise=true
  *   run more seeds      ... -Dsim.seeds=1000 [-Dsim.first=1000000]

@@ -26,7 +26,7 @@ public final class SimulationFailure extends AssertionError {
                         Locale.ROOT,
                         "seed 0x%X, at %d ms of virtual time: %s%n"
                                 + "  options: %s%n"
-                                + "  replay:  mvn -pl cluster-tests -am test -Dtest=SimulationTest -Dsim.seed=0x%X"
+                                + "  replay:  mvn -pl simulator -am test -Dtest=SimulationTest -Dsim.seed=0x%X"
                                 + " -Dsurefire.failIfNoSpecifiedTests=false%n"
                                 + "  shorter: the same with -Dsim.minimise=true",
                         scenario.seed(),

@@ -98,7 +98,10 @@ public final class Soak {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:+UseSerialGC",
-                        "-Xmx512m",
+                        // The simulated disks of a seed with many partitions hold more than 512 MiB.
+                        "-Xmx2g",
+                        "-Xms1g",
+                        "-Xmn512m",
                         "-cp",
                         System.getProperty("java.class.path"),
                         SoakWorker.class.getName(),
