@@ -18,11 +18,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.testcontainers.utility.DockerImageName;
 
 /** Tests the shipped image with the Java client, under the faults that a container engine can cause. */
-@Isolated
 @DisplayName("A cluster of three containers")
 @Timeout(600)
 class ContainerClusterTest {

@@ -27,13 +27,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Makes common mistakes with the real command on a real node. Each is refused with a reason, and nothing breaks. */
-@Isolated
 @DisplayName("A running node")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class BadInputLiveTest {

@@ -31,13 +31,11 @@ import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code -Dconsumers.partitions=1000} runs the first test with that many partitions. */
 @DisplayName("On three real nodes")
-@Isolated
 @Timeout(300)
 @WithQuorate(nodes = 3)
 class ConsumersLiveTest {

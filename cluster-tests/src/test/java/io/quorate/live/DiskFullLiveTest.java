@@ -26,10 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests promise P7 with real processes and file systems. */
-@Isolated
 @DisplayName("Three processes on disks of their own that fill up under load")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class DiskFullLiveTest {

@@ -36,12 +36,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Kills, freezes and restarts real processes while the Java client writes. */
-@Isolated
 @DisplayName("A cluster of three processes")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class FailoverLiveTest {

@@ -28,13 +28,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Measures how long partitions and commits stand still when a member joins or leaves, and when the coordinator is
  * killed. The nodes are processes, the members are threads with a client each. The command is in docs/consumers.md.
  */
-@Isolated
 @DisplayName("A group under a steady load")
 @EnabledIfSystemProperty(
         named = "group.pauses",

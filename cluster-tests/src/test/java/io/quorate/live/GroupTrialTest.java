@@ -21,13 +21,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Eight members as processes share twelve partitions that are being written. Every few seconds one of them is killed,
  * stopped with SIGSTOP, or restarted. The command is in docs/consumers.md.
  */
-@Isolated
 @DisplayName("A group whose members are killed, paused and restarted")
 @EnabledIfSystemProperty(
         named = "trial.seconds",

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,7 +36,6 @@ import org.slf4j.LoggerFactory;
  *       -Dcrowd=300 -Dlive.log=INFO
  * </pre>
  */
-@Isolated
 @DisplayName("Among HTTP clients that stop reading or sending")
 @EnabledIfSystemProperty(named = "crowd", matches = "[0-9]+", disabledReason = "takes long; -Dcrowd=300 runs it")
 @Timeout(600)

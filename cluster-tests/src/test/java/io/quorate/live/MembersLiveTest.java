@@ -23,12 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Changes the nodes of a real cluster with the command while the Java client writes. */
-@Isolated
 @DisplayName("The members of a cluster of processes")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class MembersLiveTest {

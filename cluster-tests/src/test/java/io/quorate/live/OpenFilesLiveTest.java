@@ -16,9 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
-@Isolated
 @DisplayName("A node whose process may have 512 files open")
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
 class OpenFilesLiveTest {

@@ -22,12 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Runs one node with the shipped limits for heap and direct memory. */
-@Isolated
 @DisplayName("Thousands of readers that pause")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class PausedReadersLiveTest {

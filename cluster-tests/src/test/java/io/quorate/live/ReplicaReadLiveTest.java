@@ -23,10 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /** Reads from the replicas of real processes while the Java client writes. */
-@Isolated
 @DisplayName("Reads of any replica of a cluster of processes")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class ReplicaReadLiveTest {

@@ -22,10 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /** Damages a byte in a file of a real process. */
-@Isolated
 @DisplayName("A process whose disk has rotted")
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
 class RotLiveTest {

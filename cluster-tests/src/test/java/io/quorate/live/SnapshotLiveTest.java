@@ -17,10 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /** RF-24 and promise P2 with whole processes. */
-@Isolated
 @DisplayName("A process that comes back after its peers have deleted the entries that it lacks")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class SnapshotLiveTest {

@@ -33,12 +33,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Runs nodes and clients of the last release together with those of this build, each from its own jars. */
-@Isolated
 @DisplayName("A cluster of the release before this one")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class UpgradeLiveTest {

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Runs the code blocks of all guides on one cluster. A block that cannot run here has {@code <!-- not run: the reason
@@ -30,7 +29,6 @@ import org.junit.jupiter.api.parallel.Isolated;
  */
 @DisplayName("The guides")
 @EnabledOnOs(OS.LINUX)
-@Isolated
 @Timeout(600)
 class GuidesTest {
     /** The README comes last: it kills a node. */
