@@ -2,7 +2,7 @@
 package io.quorate.examples.bank;
 
 import io.quorate.client.QuorateClient;
-import io.quorate.client.consumer.Checkpoint;
+import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.Consumer;
 import io.quorate.client.consumer.ConsumerConfig;
@@ -35,9 +35,7 @@ public final class Balances implements AutoCloseable {
     public Balances(QuorateClient client, String topic) {
         partition = new TopicPartition(topic, 0);
         // From offset 0, not from the earliest record: a trimmed log must be an error instead of a wrong balance.
-        consumer = client.consumerOfPartitions(
-                Set.of(partition),
-                ConsumerConfig.DEFAULT.withCheckpoints(each -> Optional.of(new Checkpoint(each, 0, 0))));
+        consumer = client.consumerOfPartitions(Set.of(partition), ConsumerConfig.DEFAULT.withStart(Position.offset(0)));
     }
 
     /** Follows the log on the caller's thread, until {@link #close}. */
