@@ -27,15 +27,13 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
@@ -76,42 +74,22 @@ class BankTest {
     void commands() throws Exception {
         try (Accounts first = new Accounts(client, log.topic());
                 Accounts second = new Accounts(client, log.topic())) {
-            Booking deposit = booking(40);
-            first.book(deposit);
-            Semaphore answered = new Semaphore(0);
-            List<Future<Decision>> decisions = new ArrayList<>();
-            // Each instance may send 10 commands before the kill, and the kill comes after 5 answers.
-            CountDownLatch killed = new CountDownLatch(1);
-            for (int n = 0; n < 50; n++) {
-                Accounts instance = n % 2 == 0 ? first : second;
-                boolean late = n >= 20;
-                decisions.add(threads.submit(() -> {
-                    if (late) {
-                        killed.await();
-                    }
-                    Decision decision = instance.book(booking(-1));
-                    answered.release();
-                    return decision;
-                }));
-            }
-            answered.acquire(5);
+            for (int round = 0; round < 20; round++) {
+                Booking deposit = booking(1);
+                assertEquals(new Booked(2L * round), first.book(deposit));
+                assertEquals(new Booked(2L * round), second.book(deposit), "a repeated command gets its first answer");
 
-            log.leader().kill();
-            killed.countDown();
+                Future<Decision> one = threads.submit(() -> first.book(booking(-1)));
+                Future<Decision> other = threads.submit(() -> second.book(booking(-1)));
+                if (round == 10) {
+                    log.leader().kill();
+                }
 
-            List<Decision> made = new ArrayList<>();
-            for (Future<Decision> decision : decisions) {
-                made.add(decision.get());
+                assertEquals(Set.of(new Booked(2L * round + 1), new Declined(0)), Set.of(one.get(), other.get()));
             }
-            assertEquals(10, Collections.frequency(made, new Declined(0)));
-            assertTrue(
-                    made.containsAll(
-                            LongStream.rangeClosed(1, 40).mapToObj(Booked::new).toList()),
-                    made::toString);
-            assertEquals(new Booked(0), second.book(deposit), "a repeated command gets its first answer");
             List<ReceivedRecord> records = log.records();
-            assertEquals(41, records.size());
-            assertTrue(records.get(1).generation() < records.get(40).generation(), "the kill must hit the middle");
+            assertEquals(40, records.size());
+            assertTrue(records.get(1).generation() < records.get(39).generation(), "the kill must hit the middle");
         }
     }
 
