@@ -219,9 +219,9 @@ final class ClusterReconciler {
         settled.keySet().retainAll(groups);
     }
 
-    /** Gives the internal topic the replication that a new topic would get, after the cluster has grown or shrunk. */
+    /** Adapts the replication of the internal topic after the cluster has grown or shrunk. */
     private void resize(TopicState topic) {
-        int copies = MetadataLimits.defaultReplicationFactor(holders().size());
+        int copies = MetadataLimits.groupsReplicationFactor(holders().size());
         for (PartitionState partition : topic.partitions()) {
             if (partition.replicas().size() != copies && (!partition.isSettled() || freeMoves() > 0)) {
                 balance().resize(partition, copies, peers::takesPart).ifPresent(this::begin);

@@ -10,11 +10,21 @@ public final class MetadataLimits {
 
     public static final int DEFAULT_REPLICATION_FACTOR = 3;
 
+    private static final int MAX_GROUPS_REPLICAS = 5;
+
     private MetadataLimits() {}
 
     /** Returns the largest odd number that exceeds neither the default nor the number of nodes. */
     static int defaultReplicationFactor(int nodes) {
         int most = Math.min(DEFAULT_REPLICATION_FACTOR, nodes);
         return most % 2 == 1 ? most : most - 1;
+    }
+
+    /**
+     * Returns the replication of the internal topic. Five nodes get five replicas, so that groups survive as many
+     * failures as a topic there can. Two nodes get two, so that a damaged copy can be repaired.
+     */
+    static int groupsReplicationFactor(int nodes) {
+        return nodes >= MAX_GROUPS_REPLICAS ? MAX_GROUPS_REPLICAS : Math.min(DEFAULT_REPLICATION_FACTOR, nodes);
     }
 }

@@ -190,24 +190,25 @@ public final class MetadataService implements ReplicaListener {
     /** Creates a topic. A value of 0 selects the default. */
     public void createTopic(
             String topic, int partitions, int replicationFactor, TopicSettings settings, Consumer<Outcome> answer) {
+        int nodes = reconciler.holders().size();
+        int copies = replicationFactor != 0 ? replicationFactor : MetadataLimits.defaultReplicationFactor(nodes);
         TopicName.check(topic)
+                .or(() -> checkReplicationFactor(copies))
                 .ifPresentOrElse(
                         invalid -> answer.accept(new Outcome.Refused(invalid)),
-                        () -> create(topic, partitions, replicationFactor, settings, answer));
+                        () -> create(topic, partitions, copies, settings, answer));
     }
 
     /** Creates the internal topic of the consumer groups. Only if that feature is on. */
     public void createGroupsTopic(int partitions, Consumer<Outcome> answer) {
-        create(GroupApi.TOPIC, partitions, 0, TopicSettings.DEFAULT, answer);
+        int copies = MetadataLimits.groupsReplicationFactor(reconciler.holders().size());
+        create(GroupApi.TOPIC, partitions, copies, TopicSettings.DEFAULT, answer);
     }
 
-    private void create(
-            String topic, int partitions, int replicationFactor, TopicSettings settings, Consumer<Outcome> answer) {
+    private void create(String topic, int partitions, int copies, TopicSettings settings, Consumer<Outcome> answer) {
         int nodes = reconciler.holders().size();
-        int copies = replicationFactor != 0 ? replicationFactor : MetadataLimits.defaultReplicationFactor(nodes);
         int count = partitions != 0 ? partitions : 1;
-        Optional<Refusal> refusal = checkReplicationFactor(copies)
-                .or(() -> checkMaxBatchBytes(settings.maxBatchBytes()))
+        Optional<Refusal> refusal = checkMaxBatchBytes(settings.maxBatchBytes())
                 .or(() -> checkAtLeastOne(count))
                 .or(this::whyNotLeading)
                 // Only the leader checks these, because another node's registry may be behind.

@@ -32,6 +32,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("The internal topic of consumer groups")
@@ -184,18 +185,44 @@ class GroupsTopicTest {
         assertEquals(5, group.committed(ORDERS));
     }
 
-    @ParameterizedTest(name = "of {0}")
-    @ValueSource(ints = {3, 4})
+    @Test
+    @DisplayName("is created with a replica on each of two nodes")
+    void twoNodes() {
+        start(2);
+
+        assertEquals(2, home().replicas().size());
+    }
+
+    @ParameterizedTest(name = "founded by {0}")
+    @ValueSource(ints = {4, 5})
+    @DisplayName("survives the loss of two nodes in a cluster of five")
+    void fiveNodes(int founders) {
+        start(founders);
+        if (founders < 5) {
+            cluster.join(5);
+        }
+        cluster.run(3_000);
+
+        home().replicas().subList(0, 2).forEach(node -> cluster.node(node).kill());
+        cluster.run(1_500);
+
+        assertEquals(5, group.committed(ORDERS));
+    }
+
+    @ParameterizedTest(name = "of {0}, and keeps {1} replicas")
+    @CsvSource({"2, 1", "3, 2", "4, 3", "5, 3"})
     @DisplayName("leaves a node that is removed")
-    void removal(int nodes) {
+    void removal(int nodes, int copies) {
         start(nodes);
+        // A founder can be removed only after it has registered.
+        cluster.run(1_000);
 
         cluster.change(new ClusterChange.RemoveNode(nodes)).value();
         awaitAll("no replica on the node", replicas -> !replicas.contains(nodes));
         cluster.node(nodes).kill();
         cluster.run(1_500);
 
-        assertEquals(nodes == 4 ? 3 : 1, topic().replicationFactor());
+        assertEquals(copies, topic().replicationFactor());
         assertEquals(5, group.committed(ORDERS));
     }
 
@@ -216,6 +243,25 @@ class GroupsTopicTest {
         cluster.all().forEach(VirtualNode::start);
         cluster.awaitReady();
         assertEquals(5, group.committed(ORDERS));
+    }
+
+    @Test
+    @DisplayName("takes commits on full disks until their reserve is used up, and again once there is room")
+    void fullDisks() {
+        start(3);
+        cluster.all().forEach(node -> node.disk().leaveFree(VirtualCluster.DISK.criticalFreeBytes() - (1 << 20)));
+        cluster.run(2_000);
+        assertEquals(Reason.DISK_FULL, cluster.create("more", 1, 1, 0).refusal().reason());
+        assertEquals(List.of(6L), group.commit(ORDERS, 6).value());
+
+        cluster.all().forEach(node -> node.disk().leaveFree(0));
+        cluster.run(2_000);
+        assertEquals(Reason.DISK_FULL, group.commit(ORDERS, 7).refusal().reason());
+        assertEquals(6, group.committed(ORDERS));
+
+        cluster.all().forEach(node -> node.disk().limitCapacity(Long.MAX_VALUE));
+        cluster.run(2_000);
+        assertEquals(List.of(7L), group.commit(ORDERS, 7).value());
     }
 
     @Test
