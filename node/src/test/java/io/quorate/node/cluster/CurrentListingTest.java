@@ -33,6 +33,29 @@ class CurrentListingTest {
     }
 
     @Test
+    @DisplayName("does not wait for a metadata leader that has died")
+    void deadLeader() {
+        cluster.all().stream().filter(node -> node != follower).forEach(VirtualNode::kill);
+
+        list();
+        cluster.run(20);
+
+        assertEquals(List.of(0), listed);
+    }
+
+    @Test
+    @DisplayName("does not wait for the first metadata leader after a start")
+    void noLeaderYet() {
+        cluster.all().forEach(VirtualNode::kill);
+        follower.start();
+
+        list();
+        cluster.run(20);
+
+        assertEquals(List.of(0), listed);
+    }
+
+    @Test
     @DisplayName("answers from its own registry soon if the metadata leader is silent")
     void silentLeader() {
         cluster.network().drop((node, message) -> true);
