@@ -5,13 +5,17 @@ import static io.quorate.node.coordinator.state.AppliedGroups.GROUP;
 import static io.quorate.node.coordinator.state.AppliedGroups.commit;
 import static io.quorate.node.coordinator.state.AppliedGroups.profile;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.Refusal.Reason;
+import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 @DisplayName("The limits of a coordinator")
 class UsageTest {
@@ -77,5 +81,44 @@ class UsageTest {
 
         state.accepts(offsets(GROUP, 10, ""));
         state.accepts(offsets("other", 10, text));
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "groups.memory", matches = "true", disabledReason = "a measurement")
+    @DisplayName("keep the state within 10 MB of heap when all are reached")
+    void memory() {
+        long before = heapBytes();
+        fill();
+        long heap = heapBytes() - before;
+
+        System.out.println(
+                "bytes: heap " + heap + ", snapshot " + state.snapshot().size());
+        assertTrue(heap < 10_000_000, () -> heap + " bytes");
+    }
+
+    private void fill() {
+        long textBytes = Usage.MAX_TEXT_BYTES;
+        for (int i = 0; i < Usage.MAX_MEMBERS; i++) {
+            Member.Profile member = profile(new UUID(0, i).toString(), "");
+            int group = i % Usage.MAX_GROUPS;
+            state.accepts(new Command.Join(group == 0 ? GROUP : "g" + group, member));
+            textBytes -= member.textBytes();
+        }
+        String owner = state.group().members().firstKey();
+        List<Command.Grant> grants = LongStream.rangeClosed(1, Usage.MAX_OWNERS)
+                .mapToObj(partition -> new Command.Grant(partition, owner))
+                .toList();
+        long generation = state.accepts(new Command.Assign(GROUP, state.group().generation(), grants, List.of()))
+                .generation();
+        String text = "x".repeat((int) (textBytes / Usage.MAX_OFFSETS) - Usage.OBJECT_BYTES);
+        for (long partition = 1; partition <= Usage.MAX_OFFSETS; partition++) {
+            state.accepts(new Command.Commit(
+                    GROUP, owner, 1, List.of(new Command.NewOffset(partition, 1, generation, text))));
+        }
+    }
+
+    private static long heapBytes() {
+        System.gc();
+        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
     }
 }
