@@ -91,17 +91,37 @@ class GroupConsumerTest extends ConsumerFixture {
     }
 
     @Test
-    @DisplayName("repeats nothing if a revocation is taken back with an older offset")
-    void revocationTakenBack() {
+    @DisplayName("has left when close reports that the last commit was refused")
+    void refusedLastCommit() {
         GroupConsumer member = join(config);
         read(member, 2);
-        coordinator.assign();
-        idleUntil(member, () -> events.contains("release 0"));
+        coordinator.commitRefusals.add(refusal("UNKNOWN_TOPIC", Map.of()));
+        coordinator.leaveRefusals.addAll(Collections.nCopies(3, refusal("NO_LEADER", Map.of())));
 
-        coordinator.assign(grant(0, 7).setCommitted(1));
+        assertEquals(
+                Kind.UNKNOWN_TOPIC,
+                assertThrows(QuorateException.class, member::close).kind());
+
+        assertEquals(List.of("leave"), events);
+    }
+
+    @Test
+    @DisplayName("skips nothing if it was removed before it could store where \"latest\" was")
+    void latestNotStored() {
+        append(0, 3);
+        coordinator.assign(grant(0, 7));
+        coordinator.commitRefusals.add(refusal("UNKNOWN_MEMBER", Map.of()));
+        GroupConsumer member = client.consumer("billing", FakeCluster.TOPIC, config.withStart(Position.latest()));
+        idleUntil(member, coordinator.commitRefusals::isEmpty);
+        coordinator.expel("UNKNOWN_MEMBER");
+        idleUntil(member, () -> events.contains("leave"));
         append(0, 1);
 
-        assertEquals("0@3", read(member, 1));
+        member.pause(Set.of(FIRST));
+        coordinator.assign(grant(0, 9));
+        idleUntil(member, () -> events.size() > 1);
+
+        assertEquals(List.of("leave", "commit 0@3"), events);
     }
 
     @Test

@@ -37,6 +37,7 @@ final class ScriptedCoordinator {
     final List<Long> sequences = new CopyOnWriteArrayList<>();
 
     final Queue<StatusRuntimeException> commitRefusals = new ConcurrentLinkedQueue<>();
+    final Queue<StatusRuntimeException> leaveRefusals = new ConcurrentLinkedQueue<>();
     volatile FakeCluster cluster;
     volatile int nodeId = 3;
     /** Hellos and heartbeats get no answer, until {@link #assign} sends one. */
@@ -120,7 +121,10 @@ final class ScriptedCoordinator {
 
         @Override
         public void leave(LeaveRequest request, StreamObserver<LeaveResponse> responses) {
-            if (!redirects(responses)) {
+            StatusRuntimeException refusal = leaveRefusals.poll();
+            if (refusal != null) {
+                responses.onError(refusal);
+            } else if (!redirects(responses)) {
                 note(request.getKeepPartitions() ? "leave and keep" : "leave");
                 responses.onNext(LeaveResponse.getDefaultInstance());
                 responses.onCompleted();

@@ -36,6 +36,8 @@ final class Cursors {
     private final Set<Claim> changed = new LinkedHashSet<>();
     /** The partitions that existed at the start or were read since, and where the consumer left them. */
     private final Map<TopicPartition, Checkpoint> known = new HashMap<>();
+    /** By group id: where a claim began that ended before this start was committed. "Latest" has moved on since. */
+    private final Map<Long, Long> uncommittedStarts = new HashMap<>();
 
     Cursors(ConsumerParts parts, Assigner assigner, List<TopicInfo> topics) {
         this.parts = parts;
@@ -128,6 +130,8 @@ final class Cursors {
             cursor.seek(parts.config().start());
         } else if (claim.committedOffset() != Claim.NONE) {
             cursor.moveTo(Position.offset(claim.committedOffset()));
+        } else if (uncommittedStarts.containsKey(claim.groupId())) {
+            cursor.beginAnew(Position.offset(uncommittedStarts.get(claim.groupId())));
         } else if (earlier != null && earlier.groupId() < claim.groupId()) {
             resume(cursor, earlier);
         } else {
@@ -151,6 +155,12 @@ final class Cursors {
 
     private void close(Claim claim) {
         requireNonNull(cursors.remove(claim.partition())).close();
+        long pinned = claim.pinnedOffset();
+        if (pinned != Claim.NONE) {
+            uncommittedStarts.put(claim.groupId(), pinned);
+        } else if (claim.committedOffset() != Claim.NONE) {
+            uncommittedStarts.remove(claim.groupId());
+        }
         if (claim.processedOffset() != Claim.NONE) {
             known.put(claim.partition(), new Checkpoint(claim.partition(), claim.groupId(), claim.processedOffset()));
         }

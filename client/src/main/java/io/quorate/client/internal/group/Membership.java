@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,8 +55,6 @@ final class Membership implements JoinStream.Listener {
     private final Lease lease = new Lease();
     private final CompletableFuture<Void> joined = new CompletableFuture<>();
     private final Map<TopicPartition, Claim> held = new HashMap<>();
-    /** The coordinator may take a revocation back, with an offset from before the last commit. */
-    private final Map<TopicPartition, Claim> handedOver = new HashMap<>();
 
     private volatile Assignment assignment = Assignment.getDefaultInstance();
     private volatile boolean over;
@@ -141,10 +140,6 @@ final class Membership implements JoinStream.Listener {
 
     private void claim(TopicPartition partition, AssignedPartition grant) {
         long committed = grant.hasCommitted() ? grant.getCommitted() : Claim.NONE;
-        Claim earlier = handedOver.remove(partition);
-        if (earlier != null && isSame(earlier, grant)) {
-            committed = earlier.committedOffset();
-        }
         Claim claim = new Claim(partition, grant.getGroupId(), grant.getGeneration(), committed, lease::holds);
         Claim replaced = held.put(partition, claim);
         if (replaced != null) {
@@ -206,21 +201,24 @@ final class Membership implements JoinStream.Listener {
         }
         committer.commit(due(claims)).whenComplete((nothing, error) -> parts.tasks()
                 .guard(() -> {
-                    if (error instanceof QuorateException failure && failure.isTransient()) {
+                    if (isTransient(error)) {
                         // Without the commit, the next owner would repeat work.
                         release(claims);
                     } else if (!over) {
+                        if (error != null) {
+                            LOG.warn("member {} hands partitions over without a commit: {}", id(), error.getMessage());
+                        }
                         handOver(claims);
                     }
                 }));
     }
 
+    private static boolean isTransient(@Nullable Throwable error) {
+        return error instanceof QuorateException failure && failure.isTransient();
+    }
+
     private void handOver(List<Claim> claims) {
-        for (Claim claim : claims) {
-            if (held.remove(claim.partition(), claim)) {
-                handedOver.put(claim.partition(), claim);
-            }
-        }
+        claims.forEach(claim -> held.remove(claim.partition(), claim));
         if (!fenced) {
             inbox.together(this::reconcile);
             stream.beat();
@@ -297,9 +295,14 @@ final class Membership implements JoinStream.Listener {
         if (ending.isEmpty()) {
             CompletableFuture<Void> committed = committer.commit(due(held.values()));
             loseAll();
-            ending = Optional.of(committed
-                    .handle((nothing, error) -> leave(farewell))
-                    .thenCompose(left -> committed.isCompletedExceptionally() ? committed : left));
+            CompletableFuture<Void> left = committed
+                    .handle((nothing, error) -> {
+                        CompletableFuture<Void> leaving = leave(farewell);
+                        // A coordinator that has not answered the commit is not awaited a second time.
+                        return isTransient(error) ? committed : leaving;
+                    })
+                    .thenCompose(awaited -> awaited);
+            ending = Optional.of(left.thenCompose(nothing -> committed));
         }
         return ending.get();
     }
