@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.quorate.cli.base.NodeChannel;
-import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.GroupConsumer;
@@ -26,11 +25,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -53,7 +54,7 @@ final class CommitRace {
     static void run(LiveCluster cluster, QuorateClient client, String topic, int turns) {
         TopicPartition partition = new TopicPartition(topic, 0);
         // The member's topic stays empty, so that it reads nothing meanwhile.
-        PartitionInfo appended = cluster.createTopic(client, "appended");
+        cluster.createTopic(client, "appended");
         try (GroupConsumer member = client.consumer(
                 GROUP, topic, ConsumerConfig.DEFAULT.withCommitMode(ConsumerConfig.CommitMode.MANUAL))) {
             Await.until(
@@ -75,24 +76,26 @@ final class CommitRace {
                             .addRecords(PlainRecord.newBuilder().setValue(ByteString.copyFrom(new byte[100]))))
                     .build();
             AtomicLong next = new AtomicLong();
-            ManagedChannel coordinator = NodeChannel.to(
-                    cluster.node(client.groups().describe(GROUP).summary().coordinatorId())
-                            .clientAddress());
-            ManagedChannel leader =
-                    NodeChannel.to(cluster.node(appended.leaderId()).clientAddress());
+            List<ManagedChannel> channels =
+                    cluster.bootstrap().stream().map(NodeChannel::to).toList();
+            Supplier<Sender<CommitResponse>> commits = () -> {
+                int coordinator = client.groups().describe(GROUP).summary().coordinatorId();
+                return answer -> GroupServiceGrpc.newStub(channels.get(coordinator - 1))
+                        .commit(
+                                commit.toBuilder()
+                                        .addOffsets(offset.toBuilder().setOffset(next.incrementAndGet()))
+                                        .build(),
+                                answer);
+            };
+            Supplier<Sender<AppendResponse>> appends = () -> {
+                int leader = cluster.awaitLeader(client, "appended", 0, 1).leaderId();
+                return answer ->
+                        LogServiceGrpc.newStub(channels.get(leader - 1)).append(append, answer);
+            };
             try {
-                race(
-                        answer -> GroupServiceGrpc.newStub(coordinator)
-                                .commit(
-                                        commit.toBuilder()
-                                                .addOffsets(offset.toBuilder().setOffset(next.incrementAndGet()))
-                                                .build(),
-                                        answer),
-                        answer -> LogServiceGrpc.newStub(leader).append(append, answer),
-                        turns);
+                race(commits, appends, turns);
             } finally {
-                coordinator.shutdownNow();
-                leader.shutdownNow();
+                channels.forEach(ManagedChannel::shutdownNow);
             }
             assertEquals(
                     next.get(),
@@ -100,7 +103,8 @@ final class CommitRace {
         }
     }
 
-    private static void race(Sender<CommitResponse> commit, Sender<AppendResponse> append, int turns) {
+    private static void race(
+            Supplier<Sender<CommitResponse>> commit, Supplier<Sender<AppendResponse>> append, int turns) {
         for (int turn = 0; turn < WARM_UP_TURNS; turn++) {
             turn(commit, MANY);
             turn(append, MANY);
@@ -117,15 +121,25 @@ final class CommitRace {
         }
     }
 
+    /** Looks the leader up, and measures. A turn in which the leader changes is repeated. */
+    private static <R> Queue<Long> turn(Supplier<Sender<R>> toLeader, int inFlight) {
+        return Await.value(
+                "a turn has no failed request",
+                LiveCluster.FAILOVER_LIMIT,
+                () -> Optional.of(measure(toLeader.get(), inFlight)));
+    }
+
     /** Returns the latency of each request that was sent within the turn, in ns. */
-    private static <R> Queue<Long> turn(Sender<R> sender, int inFlight) {
+    private static <R> Queue<Long> measure(Sender<R> sender, int inFlight) {
         Queue<Long> latencies = new ConcurrentLinkedQueue<>();
         long endNanos = System.nanoTime() + TURN_NANOS;
         List<Chain<R>> chains = Stream.generate(() -> new Chain<>(sender, endNanos, latencies))
                 .limit(inFlight)
                 .toList();
         chains.forEach(Chain::send);
-        chains.forEach(chain -> chain.ended.orTimeout(1, TimeUnit.MINUTES).join());
+        CompletableFuture.allOf(chains.stream().map(chain -> chain.ended).toArray(CompletableFuture<?>[]::new))
+                .orTimeout(1, TimeUnit.MINUTES)
+                .join();
         return latencies;
     }
 
