@@ -25,7 +25,7 @@ import java.util.List;
 /** Opens the two gRPC ports of a node with their services. */
 final class Listeners {
     /**
-     * Off-heap memory for the requests that are still arriving, on each port. With the default limit of unread
+     * Off-heap memory for the requests that no service has got yet, on each port. With the default limit of unread
      * responses, both fit into the 256 MiB of a development node.
      */
     private static final long MIN_UNFINISHED_CLIENT_BYTES = 64 << 20;

@@ -82,6 +82,7 @@ public final class RequestGuard {
                 typed.toBuilder(new Unparsed(), typed.getResponseMarshaller()).build(), (raw, headers) -> {
                     TypedCall<Q, P> call = TypedCall.of(raw, typed);
                     Optional<ClientStream> stream = ClientStream.ofNewCall(raw.getAttributes(), network);
+                    stream.ifPresent(open -> open.watch(UnfinishedRequests.upload()));
                     GuardedListener<Q> listener = new GuardedListener<>(
                             call, method.getServerCallHandler().startCall(call, headers), forPeers);
                     listener.upload.whenEvicted(refusal -> listener.refuse(refusal, stream));
@@ -203,8 +204,9 @@ public final class RequestGuard {
                     : ErrorMapping.toStatus(refusal);
             ServerCall.Listener<Q> cancelled = service;
             service = new ServerCall.Listener<>() {};
-            if (stream.isPresent() && stream.get().end(status)) {
+            if (stream.isPresent()) {
                 call.closed = true;
+                stream.get().end(status);
             }
             call.close(status.getStatus(), requireNonNull(status.getTrailers()));
             cancelled.onCancel();

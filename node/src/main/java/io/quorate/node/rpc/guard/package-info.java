@@ -3,7 +3,7 @@
  * How much memory and time can a request take before a service sees it?
  *
  * <p>Read {@link io.quorate.node.rpc.guard.RequestGuard} first. {@code RequestParser} limits a single message, and
- * {@code UnfinishedRequests} all messages that are still arriving.
+ * {@code UnfinishedRequests} all messages that no service has got yet.
  */
 @NullMarked
 package io.quorate.node.rpc.guard;
