@@ -114,7 +114,7 @@ public final class QuorateServer implements AutoCloseable {
                 loop,
                 loop,
                 prng.split());
-        this.log = new LogGrpcService(this::api, loop, decodeThread);
+        this.log = new LogGrpcService(this::api, loop, decodeThread, settings.maxTopicBatchBytes());
         this.groups = new GroupGrpcService(this::api, loop);
         this.unread = new UnreadBudget(options.maxUnreadBytes(), loop);
         this.health = new HealthReporter(loop);

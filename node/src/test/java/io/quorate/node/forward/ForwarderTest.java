@@ -234,6 +234,17 @@ class ForwarderTest {
     }
 
     @Test
+    @DisplayName("passes on records that are too many to be parsed")
+    void unparsedRecords() throws IOException {
+        AppendRequest.Builder request = AppendRequest.newBuilder();
+        request.getRecordsBuilder().addAllRecords(Collections.nCopies(100_000, PlainRecord.getDefaultInstance()));
+
+        assertFalse(appendAtLeader(request.build()).isDone());
+
+        assertEquals(request.build(), AppendRequest.parseFrom(leader.lastAppend.toByteString()));
+    }
+
+    @Test
     @DisplayName("ends its forwarded reads when it stops, and still hands back the outcome of a write")
     void stops() throws Exception {
         Future<AppendResponse> write = appendAtLeader(APPEND);
@@ -326,10 +337,12 @@ class ForwarderTest {
         final List<StreamObserver<AppendResponse>> appends = new CopyOnWriteArrayList<>();
         final AtomicInteger sent = new AtomicInteger();
         volatile Context context;
+        volatile AppendRequest lastAppend;
 
         @Override
         public void append(AppendRequest request, StreamObserver<AppendResponse> client) {
             context = Context.current();
+            lastAppend = request;
             appends.add(client);
         }
 

@@ -257,9 +257,7 @@ class PlainRecordsTest {
                         request -> request.getRecordsBuilder()
                                 .addRecordsBuilder()
                                 .addAllHeaders(Collections.nCopies(1_001, PlainHeader.getDefaultInstance())),
-                "records",
-                        request -> request.getRecordsBuilder()
-                                .addAllRecords(Collections.nCopies(50_000, PlainRecord.getDefaultInstance())),
+                "records", request -> request.getRecordsBuilder().clearRecords(),
                 "expected_next_offset",
                         request -> request.setBatch(text("not version 2")).setExpectedNextOffset(0));
 
@@ -268,6 +266,23 @@ class PlainRecordsTest {
             mistake.accept(request);
             assertEquals(Map.of("field", field), refusal(() -> append(request)).metadata());
         });
+    }
+
+    @Test
+    @DisplayName("appends as many records as fit into a batch, once")
+    void manyRecords() {
+        AppendRequest.Builder request = from(0, 0, "first");
+        request.getRecordsBuilder()
+                .addAllRecords(Collections.nCopies(150_000, PlainRecord.getDefaultInstance()))
+                .addRecords(PlainRecord.newBuilder().setValue(text("last")));
+
+        assertEquals(150_002, append(request).getNextOffset());
+        assertEquals(150_002, append(request).getNextOffset());
+        assertEquals(
+                text("last"),
+                read(plain().setOffset(150_001)).get(0).getRecords(0).getValue());
+        request.getRecordsBuilder().addAllRecords(Collections.nCopies(600_000, PlainRecord.getDefaultInstance()));
+        assertEquals(Reason.RECORD_TOO_LARGE, refusal(() -> append(request)).reason());
     }
 
     @Test

@@ -6,6 +6,8 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
+import io.quorate.v1.AppendRequest;
+import io.quorate.v1.PlainRecord;
 import java.io.IOException;
 
 /**
@@ -17,7 +19,9 @@ final class MessageParts {
     private static final int MAX_DEPTH = 16;
 
     private final int limit;
+    private boolean inAppend;
     private int parts;
+    private int appendedRecords;
     private int unknownFields;
 
     /** @param limit counting stops above it */
@@ -30,6 +34,11 @@ final class MessageParts {
         return parts;
     }
 
+    /** The plain records of an Append. They are not among the {@link #parts}, because they can stay bytes. */
+    int appendedRecords() {
+        return appendedRecords;
+    }
+
     int unknownFields() {
         return unknownFields;
     }
@@ -40,6 +49,7 @@ final class MessageParts {
      * @throws IOException if the bytes are not a message
      */
     void scan(byte[] message, Descriptor type) throws IOException {
+        inAppend = type.equals(AppendRequest.getDescriptor());
         scan(CodedInputStream.newInstance(message), type, 0);
     }
 
@@ -47,7 +57,11 @@ final class MessageParts {
         if (depth > MAX_DEPTH) {
             throw new InvalidProtocolBufferException("it is nested more than " + MAX_DEPTH + " deep");
         }
-        parts++;
+        if (inAppend && type.equals(PlainRecord.getDescriptor())) {
+            appendedRecords++;
+        } else {
+            parts++;
+        }
         while (parts <= limit && !input.isAtEnd()) {
             int tag = input.readTag();
             int wireType = WireFormat.getTagWireType(tag);

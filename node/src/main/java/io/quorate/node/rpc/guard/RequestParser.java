@@ -7,6 +7,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.quorate.node.rpc.Requests.InvalidRequestException;
+import io.quorate.node.rpc.UnparsedRecords;
 import io.quorate.v1.AppendLaneRequest;
 import io.quorate.v1.MultiAppendRequest;
 import java.io.EOFException;
@@ -51,8 +52,17 @@ final class RequestParser {
 
     /** Estimates the heap that the parsed request keeps alive. */
     long heapBytes() {
-        long objects = (long) counted.parts() + Math.min(counted.unknownFields(), MAX_UNKNOWN_FIELDS);
+        if (keepsRecordsAsBytes()) {
+            return arrayBytes;
+        }
+        long objects = (long) counted.parts()
+                + counted.appendedRecords()
+                + Math.min(counted.unknownFields(), MAX_UNKNOWN_FIELDS);
         return arrayBytes + objects * OBJECT_BYTES;
+    }
+
+    private boolean keepsRecordsAsBytes() {
+        return counted.parts() + counted.appendedRecords() > maxParts;
     }
 
     /**
@@ -85,6 +95,9 @@ final class RequestParser {
                     "request",
                     "has more than " + maxParts
                             + " records, headers and other parts, which is the limit; send them in several requests");
+        }
+        if (keepsRecordsAsBytes()) {
+            return UnparsedRecords.parseAround(array);
         }
         // Wrapped in a ByteString, because protobuf shares only immutable input.
         CodedInputStream input = UnsafeByteOperations.unsafeWrap(array).newCodedInput();

@@ -157,7 +157,7 @@ final class AppendSession {
         }
         lastRequestId = requestId;
         try {
-            accept(requestId, IncomingBatch.of(request, context.api()));
+            accept(requestId, IncomingBatch.of(request, context));
         } catch (InvalidRequestException invalid) {
             // The earlier batches get their results first, so that the refusal is about the first batch without one.
             drainThenRefuse(invalid.refusal().with("request_id", requestId));

@@ -4,10 +4,10 @@ package io.quorate.node.rpc.log;
 import com.google.protobuf.ByteString;
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
-import io.quorate.node.api.NodeApi;
 import io.quorate.node.rpc.PayloadBytes;
 import io.quorate.node.rpc.Requests;
 import io.quorate.node.rpc.Requests.InvalidRequestException;
+import io.quorate.node.rpc.UnparsedRecords;
 import io.quorate.raft.log.Payload;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.AppendResult;
@@ -38,11 +38,11 @@ record IncomingBatch(Payload payload, OptionalLong triedSince, OptionalLong expe
         }
     }
 
-    static IncomingBatch of(AppendRequest request, NodeApi node) throws InvalidRequestException {
+    static IncomingBatch of(AppendRequest request, LogContext context) throws InvalidRequestException {
         Payload payload =
                 switch (request.getContentCase()) {
                     case BATCH -> share(request.getBatch());
-                    case RECORDS -> PlainBatch.encode(request.getRecords(), node.timeMillis());
+                    case RECORDS -> PlainBatch.encode(request.getRecords(), UnparsedRecords.of(request), context);
                     case CONTENT_NOT_SET ->
                         throw new InvalidRequestException("content", "set `records` or an encoded `batch`");
                 };
@@ -53,13 +53,13 @@ record IncomingBatch(Payload payload, OptionalLong triedSince, OptionalLong expe
                         request.hasExpectedNextOffset(), "expected_next_offset", request.getExpectedNextOffset()));
     }
 
-    static IncomingBatch of(AppendSessionBatch request, NodeApi node) throws InvalidRequestException {
+    static IncomingBatch of(AppendSessionBatch request, LogContext context) throws InvalidRequestException {
         if (request.hasRecords() && !request.getBatch().isEmpty()) {
             throw new InvalidRequestException("records", "set `records` or an encoded `batch`, not both");
         }
         return new IncomingBatch(
                 request.hasRecords()
-                        ? PlainBatch.encode(request.getRecords(), node.timeMillis())
+                        ? PlainBatch.encode(request.getRecords(), ByteString.EMPTY, context)
                         : share(request.getBatch()),
                 Requests.optional(request.hasTriedSinceOffset(), "tried_since_offset", request.getTriedSinceOffset()),
                 Requests.optional(

@@ -14,6 +14,7 @@ import java.util.function.Supplier;
  * The parts that all calls of the log service share.
  *
  * @param decoder gives reads their turns on the decode thread
+ * @param maxBatchBytes the largest batch that any topic may take
  */
 record LogContext(
         Supplier<NodeApi> node,
@@ -21,7 +22,8 @@ record LogContext(
         SignsOfLife signs,
         OpenStreams streams,
         WaitingAppends waiting,
-        DecodeTurns decoder) {
+        DecodeTurns decoder,
+        int maxBatchBytes) {
     NodeApi api() {
         return node.get();
     }

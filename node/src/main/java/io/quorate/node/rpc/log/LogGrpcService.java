@@ -54,15 +54,17 @@ public final class LogGrpcService implements BindableService {
     /**
      * @param api is called only after a call has passed the {@link CallGate}, so the node is running
      * @param decodeThread decodes batches for the readers that cannot; it must run one task at a time
+     * @param maxBatchBytes the largest batch that any topic may take
      */
-    public LogGrpcService(Supplier<NodeApi> api, EventLoop loop, Executor decodeThread) {
+    public LogGrpcService(Supplier<NodeApi> api, EventLoop loop, Executor decodeThread, int maxBatchBytes) {
         this.context = new LogContext(
                 api,
                 loop,
                 new SignsOfLife(loop),
                 new OpenStreams(),
                 new WaitingAppends(),
-                new DecodeTurns(loop, decodeThread));
+                new DecodeTurns(loop, decodeThread),
+                maxBatchBytes);
     }
 
     @Override

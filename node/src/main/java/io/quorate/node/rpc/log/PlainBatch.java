@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.rpc.log;
 
+import com.google.protobuf.ByteString;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.rpc.Requests;
 import io.quorate.node.rpc.Requests.InvalidRequestException;
+import io.quorate.node.rpc.UnparsedRecords;
 import io.quorate.raft.log.Payload;
 import io.quorate.v1.PlainHeader;
 import io.quorate.v1.PlainRecord;
@@ -20,18 +24,34 @@ import java.util.List;
  * producer id. Only a record without a value needs version 2.
  */
 final class PlainBatch {
-    /** The event loop does the encoding, so its work for one message is limited. */
-    static final int MAX_RECORDS_AND_HEADERS = 50_000;
+    private final PlainRecords records;
+    private final ByteString unparsed;
+    private final int maxBatchBytes;
+    private int count;
+    private boolean needsVersion2;
 
-    private PlainBatch() {}
+    private PlainBatch(PlainRecords records, ByteString unparsed, int maxBatchBytes) {
+        this.records = records;
+        this.unparsed = unparsed;
+        this.maxBatchBytes = maxBatchBytes;
+    }
+
+    /** @param unparsed further records; see {@link UnparsedRecords} */
+    static Payload encode(PlainRecords records, ByteString unparsed, LogContext context)
+            throws InvalidRequestException {
+        return new PlainBatch(records, unparsed, context.maxBatchBytes())
+                .encodeAt(context.api().timeMillis());
+    }
 
     /** @param nowMillis the timestamp of records that have none */
-    static Payload encode(PlainRecords records, long nowMillis) throws InvalidRequestException {
-        checkCounts(records);
-        checkProducer(records);
+    private Payload encodeAt(long nowMillis) throws InvalidRequestException {
+        forEach(this::survey);
+        if (count == 0) {
+            throw new InvalidRequestException("records", "at least one, was empty");
+        }
+        checkProducer();
         long producerId = records.getProducerId();
         int epoch = records.getProducerEpoch();
-        boolean needsVersion2 = records.getRecordsList().stream().anyMatch(PlainRecord::getNoValue);
         long sequence = needsVersion2 ? BatchHeader.wrapSequence(records.getBaseSequence()) : records.getBaseSequence();
         if (needsVersion2 && !BatchHeader.fitsVersion2(producerId, epoch, sequence)) {
             throw new InvalidRequestException(
@@ -41,41 +61,45 @@ final class PlainBatch {
         }
         int expectedBytes = BatchHeader.BYTES
                 + records.getSerializedSize()
-                + records.getRecordsCount() * RecordBatch.MIN_RECORD_BYTES;
+                + unparsed.size()
+                + count * RecordBatch.MIN_RECORD_BYTES;
         RecordBatchBuilder batch = needsVersion2
                 ? RecordBatchBuilder.version2(expectedBytes, BatchCompressor.NONE)
                 : new RecordBatchBuilder(expectedBytes);
-        for (PlainRecord record : records.getRecordsList()) {
-            add(batch, record, nowMillis);
-        }
+        forEach(record -> add(batch, record, nowMillis));
         return Payload.wrap(batch.build(producerId, epoch, sequence));
     }
 
-    private static void checkCounts(PlainRecords records) throws InvalidRequestException {
-        if (records.getRecordsCount() == 0) {
-            throw new InvalidRequestException("records", "at least one, was empty");
-        }
-        int count = 0;
+    private void forEach(UnparsedRecords.Visitor visitor) throws InvalidRequestException {
         for (PlainRecord record : records.getRecordsList()) {
-            if (record.getHeadersCount() > RecordBatch.MAX_HEADERS) {
-                throw new InvalidRequestException(
-                        "headers",
-                        "at most " + RecordBatch.MAX_HEADERS + " in a record, were " + record.getHeadersCount());
-            }
-            count += 1 + record.getHeadersCount();
+            visitor.visit(record);
         }
-        if (count > MAX_RECORDS_AND_HEADERS) {
+        UnparsedRecords.forEach(unparsed, visitor);
+    }
+
+    /** Stops at more records than any batch can hold. That limits the memory and the event loop's time. */
+    private void survey(PlainRecord record) throws InvalidRequestException {
+        if (record.getHeadersCount() > RecordBatch.MAX_HEADERS) {
             throw new InvalidRequestException(
-                    "records",
-                    "at most " + MAX_RECORDS_AND_HEADERS + " records and headers together, were " + count
-                            + "; send them in several requests");
+                    "headers", "at most " + RecordBatch.MAX_HEADERS + " in a record, were " + record.getHeadersCount());
+        }
+        needsVersion2 |= record.getNoValue();
+        count++;
+        int leastBytes = BatchHeader.BYTES + count * RecordBatch.MIN_RECORD_BYTES;
+        if (leastBytes > maxBatchBytes) {
+            throw new InvalidRequestException(Refusal.of(
+                            Reason.RECORD_TOO_LARGE,
+                            "a batch of " + count + " or more records is above this node's limit of " + maxBatchBytes
+                                    + " bytes; send them in several requests")
+                    .with("limit_bytes", maxBatchBytes)
+                    .with("size_bytes", leastBytes));
         }
     }
 
-    private static void checkProducer(PlainRecords records) throws InvalidRequestException {
+    private void checkProducer() throws InvalidRequestException {
         int epoch = Requests.count("producer_epoch", records.getProducerEpoch());
         long sequence = Requests.number("base_sequence", records.getBaseSequence());
-        long maxSequence = Long.MAX_VALUE - records.getRecordsCount();
+        long maxSequence = Long.MAX_VALUE - count;
         if (sequence > maxSequence) {
             throw new InvalidRequestException("base_sequence", "at most " + maxSequence + ", was " + sequence);
         }

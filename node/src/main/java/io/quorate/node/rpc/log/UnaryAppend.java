@@ -44,7 +44,7 @@ final class UnaryAppend implements AppendListener {
         NodeApi node = context.api();
         TopicPartition partition = Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId());
         OptionalLong generation = Requests.optional(request.hasGeneration(), "generation", request.getGeneration());
-        IncomingBatch batch = IncomingBatch.of(request, node);
+        IncomingBatch batch = IncomingBatch.of(request, context);
         checkCombination(request, batch);
         if (!context.waiting().admits(batch) && wouldWait(node, partition)) {
             throw new InvalidRequestException(WaitingAppends.refusal());

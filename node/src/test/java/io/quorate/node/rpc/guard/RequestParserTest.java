@@ -44,22 +44,63 @@ class RequestParserTest {
     }
 
     @Test
-    @DisplayName("is refused before its million records or headers become objects")
+    @DisplayName("is refused before a million headers, or a million records of a session, become objects")
     void millionParts() throws Exception {
         parse(AppendRequest.getDefaultInstance(), new byte[0]);
-        for (PlainRecords.Builder records : List.of(
-                PlainRecords.newBuilder().addAllRecords(Collections.nCopies(MIB, PlainRecord.getDefaultInstance())),
-                PlainRecords.newBuilder()
-                        .addRecords(PlainRecord.newBuilder()
-                                .addAllHeaders(Collections.nCopies(MIB, PlainHeader.getDefaultInstance()))))) {
-            byte[] bytes =
-                    AppendRequest.newBuilder().setRecords(records).build().toByteArray();
+        AppendRequest.Builder headers = AppendRequest.newBuilder();
+        headers.getRecordsBuilder()
+                .addRecordsBuilder()
+                .addAllHeaders(Collections.nCopies(MIB, PlainHeader.getDefaultInstance()));
+        for (Message request : List.of(
+                headers.build(),
+                AppendSessionBatch.newBuilder().setRecords(records(MIB)).build())) {
+            byte[] bytes = request.toByteArray();
             long before = allocatedBytes();
 
-            assertThrows(InvalidRequestException.class, () -> parse(AppendRequest.getDefaultInstance(), bytes));
+            assertThrows(InvalidRequestException.class, () -> parse(request, bytes));
 
             assertTrue(allocatedBytes() - before < 2L * bytes.length);
         }
+    }
+
+    @Test
+    @DisplayName("keeps the many records of an Append as bytes, and reaches a leader with all of them")
+    void manyRecords() throws Exception {
+        AppendRequest request = AppendRequest.newBuilder()
+                .setTopic("orders")
+                .setRecords(records(200_000).setProducerId(7))
+                .setExpectedNextOffset(3)
+                .build();
+        byte[] forwarded = parse(request, request.toByteArray()).toByteArray();
+        long before = allocatedBytes();
+
+        AppendRequest atLeader = (AppendRequest) parse(request, forwarded);
+
+        assertTrue(allocatedBytes() - before < 4L * forwarded.length);
+        assertEquals(7, atLeader.getRecords().getProducerId());
+        assertEquals(request, AppendRequest.parseFrom(atLeader.toByteArray()));
+    }
+
+    @Test
+    @DisplayName("has the last of its records and its batch, which are alternatives")
+    void lastAlternativeWins() throws Exception {
+        ByteString plain =
+                AppendRequest.newBuilder().setRecords(records(70_000)).build().toByteString();
+        ByteString batch = AppendRequest.newBuilder()
+                .setBatch(ByteString.copyFromUtf8("b"))
+                .build()
+                .toByteString();
+        for (ByteString last : List.of(batch, plain)) {
+            Message parsed = parse(
+                    AppendRequest.getDefaultInstance(),
+                    plain.concat(batch).concat(last).toByteArray());
+
+            assertEquals(last, AppendRequest.parseFrom(parsed.toByteString()).toByteString());
+        }
+    }
+
+    private static PlainRecords.Builder records(int count) {
+        return PlainRecords.newBuilder().addAllRecords(Collections.nCopies(count, PlainRecord.getDefaultInstance()));
     }
 
     @ParameterizedTest(name = "{1} of {0}")

@@ -120,7 +120,7 @@ class ClientServicesTest {
     @BeforeEach
     void start() throws IOException {
         loop = new NettyEventLoop("test-loop", fatal::set);
-        log = new LogGrpcService(() -> node, new FastTimers(loop), Runnable::run);
+        log = new LogGrpcService(() -> node, new FastTimers(loop), Runnable::run, MAX_BATCH_BYTES);
         unread = new UnreadBudget(MAX_UNREAD_BYTES, loop);
         server = GrpcServers.forClients(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), loop, MAX_BATCH_BYTES, unread)

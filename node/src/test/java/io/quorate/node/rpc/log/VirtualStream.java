@@ -26,7 +26,7 @@ final class VirtualStream<Q, P> extends ServerCall<Q, P> {
         final TimedLoop loop = new TimedLoop();
         final FakeNodeApi node = new FakeNodeApi();
         final UnreadBudget unread = new UnreadBudget(4 << 20, loop);
-        final LogGrpcService service = new LogGrpcService(this::api, loop, loop);
+        final LogGrpcService service = new LogGrpcService(this::api, loop, loop, 1 << 20);
         final CallGate gate = new CallGate(Assertions::fail);
         boolean hasBug;
 
