@@ -7,8 +7,6 @@ import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.stub.StreamObserver;
 import io.quorate.internal.v1.Hello;
 import io.quorate.internal.v1.PeerFrame;
@@ -17,21 +15,18 @@ import io.quorate.node.config.HostPort;
 import io.quorate.node.forward.PeerChannels;
 import io.quorate.node.peer.PeerCodec.MalformedMessageException;
 import io.quorate.node.rpc.AliasingMarshaller;
-import io.quorate.node.rpc.GrpcServers;
 import io.quorate.node.rpc.NetworkThread;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
-import io.quorate.wire.GrpcTarget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -47,11 +42,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class GrpcTransport implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcTransport.class);
-    private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
-    private static final int MAX_ANSWER_BYTES = 64 << 10;
-
-    /** Above the largest batch that any topic may hold. */
-    private static final int MAX_FORWARDED_RESPONSE_BYTES = 65 << 20;
 
     /** Limit for the entries that are queued for all slow peers together. */
     static final int MAX_QUEUED_BYTES = 96 << 20;
@@ -65,7 +55,7 @@ public final class GrpcTransport implements Transport {
     private static final int MAX_PEERS = 64;
 
     private final EventLoop loop;
-    private final NetworkThread network;
+    private final Dialer dialer;
     private final PeerHandshake handshake;
     private final Prng prng;
     private final SortedMap<NodeId, PeerLink> links = new TreeMap<>();
@@ -109,9 +99,10 @@ public final class GrpcTransport implements Transport {
             NetworkThread network,
             Prng prng) {
         this.loop = loop;
-        this.network = network;
+        this.dialer = new Dialer(loop, network);
         this.prng = prng;
-        this.forwardChannels = new ForwardChannels(loop, this::dialForClients);
+        this.forwardChannels =
+                new ForwardChannels(loop, peer -> dialer.forClients(requireNonNull(addresses.get(peer))));
         this.reader = new PeerReader(loop.clock());
         this.handshake = new PeerHandshake(
                 clusterId,
@@ -129,8 +120,7 @@ public final class GrpcTransport implements Transport {
 
     private PeerLink addLink(NodeId peer, String address) {
         addresses.put(peer, address);
-        Supplier<ManagedChannel> dial =
-                () -> channelTo(addresses.getOrDefault(peer, address)).build();
+        Supplier<ManagedChannel> dial = () -> dialer.forPeer(addresses.getOrDefault(peer, address));
         PeerLink link = new PeerLink(peer, loop, prng.split(), dial, handshake, new Links(), this::maxQueuedBytes);
         links.put(peer, link);
         return link;
@@ -162,13 +152,6 @@ public final class GrpcTransport implements Transport {
             return Optional.empty();
         }
         return Optional.of(forwardChannels.to(peer));
-    }
-
-    private ManagedChannel dialForClients(NodeId peer) {
-        return channelTo(requireNonNull(addresses.get(peer)))
-                .flowControlWindow(PeerChannels.WINDOW_BYTES)
-                .maxInboundMessageSize(MAX_FORWARDED_RESPONSE_BYTES)
-                .build();
     }
 
     @Override
@@ -232,7 +215,18 @@ public final class GrpcTransport implements Transport {
             closed = true;
             forwardChannels.closeAll();
             links.values().forEach(link -> link.close(Status.UNAVAILABLE.withDescription("the node is shutting down")));
+            dialer.close();
         }
+    }
+
+    /**
+     * Waits until {@link #close} has run and all channels have ended. They need the loop until then, because a name
+     * resolver's thread may still be starting a connection. Any thread but the loop.
+     *
+     * @return false if the time ran out
+     */
+    public boolean awaitClosed(long time, TimeUnit unit) throws InterruptedException {
+        return dialer.awaitClosed(time, unit);
     }
 
     /** Replaces the set of peers that this node neither sends to nor listens to. Unknown ids are ignored. */
@@ -354,32 +348,6 @@ public final class GrpcTransport implements Transport {
                 receiver().onDisconnected(link.peer());
             }
         });
-    }
-
-    private NettyChannelBuilder channelTo(String address) {
-        // Callbacks of the name resolver's thread are handed to the loop; all others are on it already.
-        Executor onLoop = task -> {
-            if (loop.inEventLoop()) {
-                task.run();
-            } else {
-                loop.execute(task);
-            }
-        };
-        return network.memory()
-                .giveTo(NettyChannelBuilder.forTarget(GrpcTarget.of(address)))
-                .usePlaintext()
-                .proxyDetector(any -> null)
-                .eventLoopGroup(network.group())
-                .channelType(network.channelType())
-                .executor(onLoop)
-                .disableRetry()
-                .disableServiceConfigLookUp()
-                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
-                .flowControlWindow(GrpcServers.FLOW_CONTROL_WINDOW_BYTES)
-                .maxInboundMessageSize(MAX_ANSWER_BYTES)
-                .maxInboundMetadataSize(GrpcServers.MAX_METADATA_BYTES)
-                .keepAliveTime(10, TimeUnit.SECONDS)
-                .keepAliveTimeout(5, TimeUnit.SECONDS);
     }
 
     private final class PeerHandlers extends PeerServiceGrpc.PeerServiceImplBase {

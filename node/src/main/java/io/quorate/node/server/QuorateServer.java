@@ -407,6 +407,7 @@ public final class QuorateServer implements AutoCloseable {
             for (WorkerThread worker : new WorkerThread[] {flushThread, readThread, backgroundThread, decodeThread}) {
                 await(STEP_TIMEOUT, (time, unit) -> worker.close(Duration.of(time, unit.toChronoUnit())));
             }
+            await(STEP_TIMEOUT, transport::awaitClosed);
             loop.close(withinDeadline(STEP_TIMEOUT));
             return interrupted;
         }

@@ -50,6 +50,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -237,6 +238,21 @@ class GrpcTransportTest {
             stranger.call(path, Map.of(), new byte[0], true).get();
             assertFalse(holder.getNow(Map.of()).toString().contains("unfinished requests"), "the frame took its room");
         }
+    }
+
+    @Test
+    @DisplayName("counts as closed only when a channel that was just connecting has ended")
+    void closesWhileConnecting() throws Exception {
+        Node node = connectedPair()[0];
+        assertFalse(node.transport.awaitClosed(0, TimeUnit.SECONDS));
+        ManagedChannel channel = (ManagedChannel)
+                node.ask(() -> node.transport.forwardChannel(N2)).orElseThrow();
+
+        channel.getState(true);
+        node.loop.execute(node.transport::close);
+
+        assertTrue(node.transport.awaitClosed(30, TimeUnit.SECONDS));
+        assertTrue(channel.isTerminated());
     }
 
     @Test

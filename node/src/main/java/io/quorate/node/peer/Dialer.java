@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.peer;
+
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.quorate.node.forward.PeerChannels;
+import io.quorate.node.rpc.GrpcServers;
+import io.quorate.node.rpc.NetworkThread;
+import io.quorate.node.seam.EventLoop;
+import io.quorate.wire.GrpcTarget;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/** Opens the channels to other nodes, and keeps them until they have ended. Event loop only, unless noted. */
+final class Dialer {
+    private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
+    private static final int MAX_ANSWER_BYTES = 64 << 10;
+
+    /** Above the largest batch that any topic may hold. */
+    private static final int MAX_FORWARDED_RESPONSE_BYTES = 65 << 20;
+
+    private final EventLoop loop;
+    private final NetworkThread network;
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    private final CountDownLatch closed = new CountDownLatch(1);
+
+    Dialer(EventLoop loop, NetworkThread network) {
+        this.loop = loop;
+        this.network = network;
+    }
+
+    /** A channel for one stream of peer messages. */
+    ManagedChannel forPeer(String address) {
+        return open(channelTo(address));
+    }
+
+    /** A channel for forwarded requests. */
+    ManagedChannel forClients(String address) {
+        return open(channelTo(address)
+                .flowControlWindow(PeerChannels.WINDOW_BYTES)
+                .maxInboundMessageSize(MAX_FORWARDED_RESPONSE_BYTES));
+    }
+
+    /** Ends all channels. The caller opens none afterwards. */
+    void close() {
+        channels.forEach(ManagedChannel::shutdownNow);
+        closed.countDown();
+    }
+
+    /** Returns false if the time ran out. Any thread but the loop. */
+    boolean awaitClosed(long time, TimeUnit unit) throws InterruptedException {
+        long deadlineNanos = loop.clock().nanoTime() + unit.toNanos(time);
+        if (!closed.await(time, unit)) {
+            return false;
+        }
+        for (ManagedChannel channel : channels) {
+            if (!channel.awaitTermination(deadlineNanos - loop.clock().nanoTime(), TimeUnit.NANOSECONDS)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private ManagedChannel open(NettyChannelBuilder builder) {
+        ManagedChannel channel = builder.build();
+        channels.removeIf(ManagedChannel::isTerminated);
+        channels.add(channel);
+        return channel;
+    }
+
+    private NettyChannelBuilder channelTo(String address) {
+        // Callbacks of the name resolver's thread are handed to the loop; all others are on it already.
+        Executor onLoop = task -> {
+            if (loop.inEventLoop()) {
+                task.run();
+            } else {
+                loop.execute(task);
+            }
+        };
+        return network.memory()
+                .giveTo(NettyChannelBuilder.forTarget(GrpcTarget.of(address)))
+                .usePlaintext()
+                .proxyDetector(any -> null)
+                .eventLoopGroup(network.group())
+                .channelType(network.channelType())
+                .executor(onLoop)
+                .disableRetry()
+                .disableServiceConfigLookUp()
+                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
+                .flowControlWindow(GrpcServers.FLOW_CONTROL_WINDOW_BYTES)
+                .maxInboundMessageSize(MAX_ANSWER_BYTES)
+                .maxInboundMetadataSize(GrpcServers.MAX_METADATA_BYTES)
+                .keepAliveTime(10, TimeUnit.SECONDS)
+                .keepAliveTimeout(5, TimeUnit.SECONDS);
+    }
+}
