@@ -28,7 +28,11 @@ final class BrowserGuard {
     private static final Pattern ADDRESS = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,3}){3}|\\[[0-9a-f:.]+]");
     private static final Pattern AFTER_NAME = Pattern.compile("\\.?(:[0-9]*)?$");
 
-    private final Set<String> hosts = new HashSet<>(List.of("localhost"));
+    /** No site can own these names. A Prometheus in a container calls its host by one of the last two. */
+    private static final List<String> LOCAL_NAMES =
+            List.of("localhost", "host.docker.internal", "host.containers.internal");
+
+    private final Set<String> hosts = new HashSet<>(LOCAL_NAMES);
     private final List<String> origins;
 
     BrowserGuard(HttpOptions options) {

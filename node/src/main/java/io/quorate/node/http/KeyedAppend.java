@@ -18,6 +18,7 @@ import io.quorate.v1.ReadRecord;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpStatus;
 
@@ -53,6 +54,11 @@ final class KeyedAppend implements ResumingRead.Sink {
                 .setMaxRecords(request.getRecords().getRecordsCount())
                 .build();
         this.read = new ResumingRead(exchange, calls, original, this);
+    }
+
+    /** Many clients write X- before the name. If the node ignored their key, each retry would append again. */
+    static Optional<String> keyOf(Exchange exchange) {
+        return exchange.header(HEADER).or(() -> exchange.header("X-" + HEADER));
     }
 
     static void start(Exchange exchange, NodeCalls calls, AppendRequest request, String key, Consumer<Message> reply) {

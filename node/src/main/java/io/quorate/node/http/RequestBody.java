@@ -8,7 +8,9 @@ import io.quorate.node.http.json.BadInputException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
+import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
 
@@ -29,6 +31,22 @@ final class RequestBody {
     /** Passes on the whole body, or refuses the request. */
     static void receive(Exchange exchange, Consumer<ByteString> onReceived) {
         objectionTo(exchange).ifPresentOrElse(exchange::refuse, new RequestBody(exchange, onReceived)::start);
+    }
+
+    /** Refuses a request that has a body. Some clients and proxies announce chunks even if they send none. */
+    static void requireEmpty(Exchange exchange, Runnable onEmpty) {
+        LongConsumer check = length -> {
+            if (length > 0) {
+                throw new BadInputException(
+                        "body", "is not allowed; " + exchange.request().getMethod() + " takes its fields in the query");
+            }
+            onEmpty.run();
+        };
+        if (exchange.request().getHeaders().contains(HttpHeader.TRANSFER_ENCODING)) {
+            new RequestBody(exchange, body -> check.accept(body.size())).start();
+        } else {
+            check.accept(exchange.request().getLength());
+        }
     }
 
     private static Optional<Problem> objectionTo(Exchange exchange) {

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.UrlEncoded;
 
@@ -49,12 +48,8 @@ final class Translator {
                 call(exchange, route, message.build());
             });
         } else {
-            if (request.getLength() > 0 || request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING)) {
-                throw new BadInputException(
-                        "body", "is not allowed; " + route.method() + " takes its fields in the query");
-            }
             JsonInput.readParameters(query, route.input(), message);
-            call(exchange, route, message.build());
+            RequestBody.requireEmpty(exchange, () -> call(exchange, route, message.build()));
         }
     }
 
@@ -81,7 +76,7 @@ final class Translator {
         }
         NodeCalls calls = new NodeCalls(backend.channel(), exchange);
         Consumer<Message> reply = answer -> exchange.reply(new JsonOutput().message(route.output(), answer));
-        Optional<String> key = exchange.header(KeyedAppend.HEADER);
+        Optional<String> key = KeyedAppend.keyOf(exchange);
         if (request instanceof ReadRequest read) {
             stream(
                     exchange,

@@ -42,6 +42,7 @@ class HttpServerTest {
         "Host: 127.0.0.1:7600, 200",
         "Host: [::1]:7600, 200",
         "Host: LOG.example.:80, 200",
+        "Host: host.docker.internal:7600, 200",
         "Host: other.example, 403",
         "Host: 127.0.0.1.other.example, 403",
         "Host: localhost.other.example, 403",
@@ -125,6 +126,21 @@ class HttpServerTest {
         assertResponse(shorter, 400, "ends early");
         assertResponse(node.send("POST /v1/topics", JSON, "Content-Length: 99999999999"), 413);
         assertResponse(node.send("POST /v1/topics", JSON, "Content-Encoding: gzip"), 415, "uncompressed");
+    }
+
+    @Test
+    @DisplayName("takes a DELETE whose chunked body is empty, but none that has fields there")
+    void emptyChunks() throws Exception {
+        node = new ScriptedNode();
+        Socket withFields = node.send("DELETE /v1/topics/a", "Transfer-Encoding: chunked");
+        withFields.getOutputStream().write("2\r\n{}\r\n0\r\n\r\n".getBytes(UTF_8));
+        assertResponse(withFields, 400, "in the query");
+        Socket empty = node.send("DELETE /v1/topics/a", "Transfer-Encoding: chunked");
+        empty.getOutputStream().write("0\r\n\r\n".getBytes(UTF_8));
+
+        node.nextCall().refuse(Refusal.of(Reason.UNKNOWN_TOPIC, "no such topic"));
+
+        assertResponse(empty, 404);
     }
 
     @Test

@@ -12,9 +12,14 @@ import io.quorate.node.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -146,6 +151,23 @@ class HttpApiTest {
         assertEquals(List.of("a", "b", "a", "b"), http.get(records).values());
         http.post(partition + "/trim", "{'beforeOffset':3}");
         assertEquals(retry, http.post(records, A_AND_B, KEY, "first"));
+    }
+
+    @Test
+    @DisplayName("appends once if retries race the first attempt, under either name of the header")
+    void racingKeys() throws Exception {
+        String records = create("race") + "/records";
+        Callable<Answer> attempt = () -> http.post(records, A_AND_B, KEY, "once");
+        ExecutorService clients = Executors.newCachedThreadPool();
+
+        List<Future<Answer>> answers = clients.invokeAll(Collections.nCopies(8, attempt));
+        clients.shutdown();
+
+        for (Future<Answer> answer : answers) {
+            assertEquals("0", answer.get().at("baseOffset"));
+        }
+        assertEquals("true", http.post(records, A_AND_B, "X-" + KEY, "once").at("duplicate"));
+        assertEquals(List.of("a", "b"), http.get(records).values());
     }
 
     @Test
