@@ -9,7 +9,6 @@ import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.HostAndPort;
 import io.quorate.client.internal.net.NodeConnection;
 import io.quorate.client.internal.route.Cluster;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Optional;
@@ -20,17 +19,13 @@ import java.util.Set;
  * coordinator. Loop only.
  */
 final class CoordinatorRoute {
-    /** An election may end at any moment, so the pauses stay this short for the first seconds. */
-    private static final Duration ELECTION_PAUSE = Duration.ofMillis(40);
-
-    private static final int ELECTION_ATTEMPTS = 100;
     /** A node that has just started takes a moment to learn which features the cluster has. */
     private static final int ANSWERS_TO_BELIEVE_NO_FEATURE = 30;
 
     private final Cluster cluster;
     private final Coordinators coordinators;
     private final String group;
-    private final Backoff electionPause = new Backoff(ELECTION_PAUSE, ELECTION_PAUSE);
+    private final SearchPace pace = new SearchPace();
     private final Backoff backoff;
     /** The nodes that have failed since the last success. */
     private final Set<NodeConnection> tried = new HashSet<>();
@@ -64,6 +59,7 @@ final class CoordinatorRoute {
         lastRefusal = Optional.empty();
         failures = 0;
         backoff.reset();
+        pace.reset();
     }
 
     boolean mayPass(Failure failure) {
@@ -80,7 +76,8 @@ final class CoordinatorRoute {
             silent = Optional.of(node);
         }
         if (failure.is("OVERLOADED") || failure.is("DISK_FULL")) {
-            return Math.max(backoff.nextNanos(), failure.retryAfterNanos());
+            return Math.max(backoff.nextNanos(), failure.retryAfterNanos())
+                    + pace.nextNanos(cluster.loop().nanoTime());
         }
         boolean first = tried.add(node);
         coordinators.doubt(group, node);
@@ -106,7 +103,8 @@ final class CoordinatorRoute {
     }
 
     long pauseNanos() {
-        return failures++ < ELECTION_ATTEMPTS ? electionPause.nextNanos() : backoff.nextNanos();
+        failures++;
+        return pace.nextNanos(cluster.loop().nanoTime());
     }
 
     /** The error of a request that was refused for good. */

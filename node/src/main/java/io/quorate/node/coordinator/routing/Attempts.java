@@ -25,6 +25,9 @@ final class Attempts {
     private static final long PAUSE_MILLIS = 20;
     private static final long RETRY_MILLIS = 50;
 
+    /** Many waiting requests pause longer, so that their attempts leave the loop time for the election. */
+    private static final int ATTEMPTS_PER_MILLI = 10;
+
     /** One attempt at a request. After NO_LEADER it must be safe to repeat. */
     interface Step<T> {
         void run(Consumer<Result<T>> answer);
@@ -33,6 +36,7 @@ final class Attempts {
     private final GuardedLoop loop;
     private final ReplicaObserver observer;
     private long bytes;
+    private int pausing;
     private boolean stopped;
 
     Attempts(GuardedLoop loop, ReplicaObserver observer) {
@@ -73,8 +77,14 @@ final class Attempts {
         step.run(result -> {
             // A new cluster switches its features on a moment after it has become ready.
             boolean mayPass = result.isRefusedAs(Reason.NO_LEADER) || result.isRefusedAs(Reason.FEATURE_NOT_ENABLED);
-            if (mayPass && loop.clock().nanoTime() - deadlineNanos < 0) {
-                loop.schedule(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS), () -> attempt(deadlineNanos, step, answer));
+            long leftNanos = deadlineNanos - loop.clock().nanoTime();
+            if (mayPass && leftNanos > 0) {
+                pausing++;
+                long pauseNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(PAUSE_MILLIS, pausing / ATTEMPTS_PER_MILLI));
+                loop.schedule(Math.min(pauseNanos, leftNanos), () -> {
+                    pausing--;
+                    attempt(deadlineNanos, step, answer);
+                });
             } else {
                 answer.accept(result);
             }
