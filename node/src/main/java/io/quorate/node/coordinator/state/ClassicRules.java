@@ -28,6 +28,9 @@ final class ClassicRules {
         if (join.again() && known.isEmpty()) {
             return new Result.Refused<>(GroupRefusals.gone(group, profile));
         }
+        if (known.isPresent() && !known.get().profile().instanceId().equals(profile.instanceId())) {
+            return new Result.Refused<>(GroupRefusals.otherProfile(group.name(), profile.id()));
+        }
         Optional<Member> earlier = known.or(() -> group.instance(profile.instanceId()));
         Optional<Refusal> refusal = whyConflict(group, join, earlier).or(() -> whyFull(group, join, earlier));
         if (refusal.isPresent()) {
@@ -43,7 +46,7 @@ final class ClassicRules {
         if (!goesOn) {
             rebalance(group);
         }
-        return goesOn && known.isPresent() ? Effect.unchanged(group) : Effect.changed(group);
+        return goesOn && earlier.get().profile().equals(profile) ? Effect.unchanged(group) : Effect.changed(group);
     }
 
     /**

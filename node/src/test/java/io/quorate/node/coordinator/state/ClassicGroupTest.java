@@ -172,4 +172,12 @@ class ClassicGroupTest {
         assertEquals(10, state.group().offsets().get(7L).offset());
         state.refuses(Reason.GROUP_CONFLICT, join("a", "", false, "range"));
     }
+
+    @Test
+    @DisplayName("does not let a member take the instance id of another")
+    void otherInstance() {
+        stable();
+
+        state.refuses(Reason.INVALID_ARGUMENT, join("b", "pod-a", true, "range"));
+    }
 }
