@@ -180,6 +180,7 @@ class GroupConsumerTest extends ConsumerFixture {
     @DisplayName("leaves while its application hangs, without committing the record in its hands, and comes back")
     void hang() throws Exception {
         GroupConsumer member = join(config.withProcessingTimeout(Duration.ofMillis(400)));
+        List<String> former = List.of(member.memberId());
         read(member, 2);
 
         cluster.awaitRequests("leave", 1);
@@ -187,6 +188,7 @@ class GroupConsumerTest extends ConsumerFixture {
         assertEquals(List.of("commit 0@2", "leave"), events);
         coordinator.assign(grant(0, 9).setCommitted(2));
         assertEquals("0@2", read(member, 1));
+        assertTrue(coordinator.hellos.stream().anyMatch(hello -> former.equals(hello.getFormerMemberIdsList())));
         assertEquals(List.of("assigned [orders/0]", "lost [orders/0]", "assigned [orders/0]"), heard);
     }
 

@@ -18,6 +18,7 @@ public final class GroupMembers {
      * @param sessionMillis the silence after which the member is removed; 0 selects the default
      * @param releaseMillis how long the member may take to give up a partition; 0 selects the default
      * @param client tells operators which process this is
+     * @param formerIds earlier member ids of this process; if there are any, it replaces no other static member
      */
     public record Hello(
             String group,
@@ -27,9 +28,24 @@ public final class GroupMembers {
             String instanceId,
             int sessionMillis,
             int releaseMillis,
-            String client) {
+            String client,
+            List<String> formerIds) {
         public Hello {
             topics = List.copyOf(topics);
+            formerIds = List.copyOf(formerIds);
+        }
+
+        /** The hello of a process that has not been a member before. */
+        public Hello(
+                String group,
+                String memberId,
+                List<String> topics,
+                boolean resume,
+                String instanceId,
+                int sessionMillis,
+                int releaseMillis,
+                String client) {
+            this(group, memberId, topics, resume, instanceId, sessionMillis, releaseMillis, client, List.of());
         }
     }
 

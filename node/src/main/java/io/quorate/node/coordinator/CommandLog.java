@@ -20,15 +20,21 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * A coordinator's access to its Raft group, for one term. The commands of one turn of the event loop become one entry.
  * Event loop only.
+ *
+ * <p>The leader's whole state goes before the first command of its term. After an accepted loss, only some replicas may
+ * remember the lost entries, and no replica can tell. They would then disagree about the results of later commands.
  */
 final class CommandLog {
     /** A turn with more commands than this gets several entries. */
@@ -50,7 +56,15 @@ final class CommandLog {
 
     private final ArrayDeque<Applied> applied = new ArrayDeque<>();
 
-    CommandLog(Replica replica) {
+    private final Supplier<List<Command>> restatement;
+
+    /** The part of the restatement that is not proposed yet. It stays valid, because no command overtakes it. */
+    private final ArrayDeque<Command> unstated = new ArrayDeque<>();
+
+    private boolean restated;
+
+    CommandLog(Replica replica, Supplier<List<Command>> restatement) {
+        this.restatement = restatement;
         this.replica = replica;
         this.term = replica.core().term();
     }
@@ -65,18 +79,40 @@ final class CommandLog {
 
     private void proposeQueued() {
         while (!queued.isEmpty()) {
+            List<Payload> commands = fillEntry(queued, Waiting::command);
             List<Waiting> batch = new ArrayList<>();
-            List<Payload> commands = new ArrayList<>();
-            int sizeBytes = 0;
-            while (!queued.isEmpty() && sizeBytes < ENTRY_BYTES) {
-                Waiting next = queued.remove();
-                Payload encoded = CommandCodec.encode(next.command());
-                batch.add(next);
-                commands.add(encoded);
-                sizeBytes += encoded.size();
-            }
-            propose(commands).ifOkOrElse(entry -> proposed.put(entry, batch), refusal -> refuse(batch, refusal));
+            commands.forEach(taken -> batch.add(queued.remove()));
+            restate()
+                    .flatMap(done -> propose(commands))
+                    .ifOkOrElse(entry -> proposed.put(entry, batch), refusal -> refuse(batch, refusal));
         }
+    }
+
+    private Result<Boolean> restate() {
+        if (!restated && unstated.isEmpty()) {
+            unstated.addAll(restatement.get());
+        }
+        while (!unstated.isEmpty()) {
+            List<Payload> commands = fillEntry(unstated, command -> command);
+            if (propose(commands) instanceof Result.Refused<EntryId> refused) {
+                return new Result.Refused<>(refused.refusal());
+            }
+            commands.forEach(sent -> unstated.remove());
+        }
+        restated = true;
+        return new Result.Ok<>(true);
+    }
+
+    /** Encodes the first commands, as many as go into one entry. */
+    private static <T> List<Payload> fillEntry(Collection<T> items, Function<T, Command> commandOf) {
+        List<Payload> commands = new ArrayList<>();
+        int sizeBytes = 0;
+        for (Iterator<T> rest = items.iterator(); rest.hasNext() && sizeBytes < ENTRY_BYTES; ) {
+            Payload encoded = CommandCodec.encode(commandOf.apply(rest.next()));
+            commands.add(encoded);
+            sizeBytes += encoded.size();
+        }
+        return commands;
     }
 
     private Result<EntryId> propose(List<Payload> commands) {

@@ -57,7 +57,7 @@ public final class Coordinator {
         this.machine = machine;
         this.catalog = catalog;
         this.settings = settings;
-        this.log = new CommandLog(replica);
+        this.log = new CommandLog(replica, machine::restatement);
         this.expiry = new Expiry(replica.context().time(), settings, log);
         this.journal =
                 new GroupJournal(replica.name().groupId(), replica.context().observer());
@@ -90,12 +90,9 @@ public final class Coordinator {
      * Connects a stream to its member, which it first adds unless the member resumes. Either way a majority confirms
      * this leader after the hello has arrived, so the first update may grant a lease.
      */
-    public void join(
-            String group,
-            Member.Profile member,
-            boolean resume,
-            MemberStream stream,
-            Consumer<Result<Boolean>> answer) {
+    public void join(Command.Join join, boolean resume, MemberStream stream, Consumer<Result<Boolean>> answer) {
+        String group = join.group();
+        Member.Profile member = join.member();
         if (resume) {
             read(confirmed -> connect(group, member, stream), answer);
             return;
@@ -111,7 +108,7 @@ public final class Coordinator {
                 .ifPresentOrElse(
                         full -> answer.accept(new Result.Refused<>(full)),
                         () -> submit(
-                                new Command.Join(group, member),
+                                join,
                                 joined -> answer.accept(joined.flatMap(effect -> connect(group, member, stream)))));
     }
 

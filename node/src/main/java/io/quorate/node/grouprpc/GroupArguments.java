@@ -31,7 +31,8 @@ final class GroupArguments {
                 hello.getInstanceId(),
                 Requests.count("session_timeout_ms", hello.getSessionTimeoutMs()),
                 Requests.count("release_timeout_ms", hello.getReleaseTimeoutMs()),
-                hello.getClient());
+                hello.getClient(),
+                hello.getFormerMemberIdsList());
     }
 
     static GroupMembers.Heartbeat heartbeat(MemberHeartbeat heartbeat) throws InvalidRequestException {

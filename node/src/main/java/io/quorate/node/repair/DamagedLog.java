@@ -9,6 +9,7 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.group.GroupName;
 import io.quorate.node.partition.LossMarker;
 import io.quorate.raft.TermLimits;
+import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.LogEntry;
 import java.util.List;
@@ -33,11 +34,16 @@ record DamagedLog(GroupName name, LogStore store, long term, long committedIndex
 
     /** Fills the damage. If the peer has marked entries as lost, they are lost here too: this copy is damaged. */
     void putBack(List<LogEntry> entries) {
-        if (entries.stream().anyMatch(LossMarker::isOne)) {
+        if (entries.stream().anyMatch(this::mayBeMarker)) {
             store.replaceLost(entries);
         } else {
             store.repair(entries);
         }
+    }
+
+    /** The commands of a coordinator have no records, so their marker is an empty entry. */
+    private boolean mayBeMarker(LogEntry entry) {
+        return LossMarker.isOne(entry) || name.isCoordinator() && entry.type() == EntryType.NO_OP;
     }
 
     /** Fills the first part of the damage; see {@link LogStore#repairPart}. */

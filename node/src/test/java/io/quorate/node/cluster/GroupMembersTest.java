@@ -209,4 +209,19 @@ class GroupMembersTest {
         assertEquals(OptionalLong.empty(), first.partitions().get(0).committed());
         assertEquals(Reason.TOPIC_RECREATED, first.commit(old, 10).refusal().reason());
     }
+
+    @Test
+    @DisplayName("that join anew replace their own former id, but not the process that has replaced them")
+    void staticRejoin() {
+        Worker again = first.rejoin("again");
+        assertEquals(1, again.assignments.size());
+        first.leave(false);
+        again.leave(false);
+        Worker heir = group.join("heir", "pod-1", "orders");
+
+        assertEquals(Reason.MEMBER_FENCED, again.rejoin("woken").refusal.reason());
+
+        group.work(1_000, second, heir);
+        assertEquals(3, heir.partitions().size());
+    }
 }

@@ -151,6 +151,8 @@ class GroupOffsetsTest {
         TopicPartition withId = group.positions("orders").get(0).partition();
         VirtualNode coordinator = group.coordinator();
         cluster.run(200);
+        // The first change of a coordinator also writes its state.
+        group.commit(orders, 0).value();
         LongSupplier entries = () -> coordinator.api().view().localGroups().stream()
                 .mapToLong(ClusterView.GroupView::lastIndex)
                 .sum();

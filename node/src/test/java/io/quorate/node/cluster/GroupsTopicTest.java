@@ -23,6 +23,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.VirtualCluster.Answer;
 import io.quorate.node.seam.PeerMessage;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
@@ -307,5 +308,40 @@ class GroupsTopicTest {
         assertFalse(lost.isRefused(), () -> lost.refusal().message());
 
         assertEquals(5, group.committed(ORDERS));
+    }
+
+    @Test
+    @DisplayName("keeps later commits on all replicas, although only one remembers the entry that was given up")
+    void agreementAfterLoss() {
+        start(3);
+        group.awaitPreferredCoordinator();
+        VirtualGroup.Worker member = group.join("forgotten", "", "orders");
+        group.work(1_000, member);
+        TopicPartition home = new TopicPartition(GroupApi.TOPIC, home().partition());
+        VirtualNode remembers = group.coordinator();
+        VirtualNode forgets = follower();
+        Path segment = firstSegment(remembers);
+        for (VirtualNode node : cluster.all()) {
+            String log = new String(node.disk().contents(segment), StandardCharsets.ISO_8859_1);
+            node.disk().corrupt(segment, log.indexOf("forgotten"), 0xff);
+        }
+        List<VirtualNode> others =
+                cluster.all().stream().filter(node -> node != remembers).toList();
+        others.forEach(VirtualNode::kill);
+        others.forEach(VirtualNode::start);
+        cluster.run(5_000);
+        Answer<LostRecords> lost = new Answer<>();
+        remembers.api().acceptLoss(home, Set.of(), lost::take);
+        cluster.await("the loss is accepted", lost::isThere);
+        lost.value();
+        cluster.run(10_000);
+
+        coordinateAt(remembers);
+        VirtualGroup.Worker later = group.join("later", "", "orders");
+        group.work(7_000, later);
+        later.commit(later.partitions().get(0), 9).value();
+        coordinateAt(forgets);
+
+        assertEquals(9, group.committed(ORDERS));
     }
 }

@@ -135,6 +135,7 @@ final class VirtualGroup {
         private final String instance;
         private final List<String> topics;
         private final List<Long> sentMillis = new ArrayList<>();
+        private List<String> formerIds = List.of();
         private GroupMembers.Stream stream;
 
         private Worker(String id, String instance, List<String> topics) {
@@ -149,8 +150,27 @@ final class VirtualGroup {
             sentMillis.clear();
             sentMillis.add(cluster.nowMillis());
             stream = api(node)
-                    .join(new Hello(name, id, topics, before > 0, instance, SESSION_MILLIS, RELEASE_MILLIS, ""), this);
+                    .join(
+                            new Hello(
+                                    name,
+                                    id,
+                                    topics,
+                                    before > 0,
+                                    instance,
+                                    SESSION_MILLIS,
+                                    RELEASE_MILLIS,
+                                    "",
+                                    formerIds),
+                            this);
             cluster.await("an answer to the hello of " + id, () -> assignments.size() > before || refusal != null);
+        }
+
+        /** Joins as the same process, with a new id. */
+        Worker rejoin(String newId) {
+            Worker next = new Worker(newId, instance, topics);
+            next.formerIds = List.of(id);
+            next.connect(coordinator());
+            return next;
         }
 
         void disconnect() {

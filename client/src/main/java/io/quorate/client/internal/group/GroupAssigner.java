@@ -56,14 +56,17 @@ final class GroupAssigner implements Assigner {
                 .setReleaseTimeoutMs((int) Math.max(MIN_RELEASE_MILLIS, Math.min(MAX_RELEASE_MILLIS, releaseMillis)))
                 .setClient("quorate-java, process " + ProcessHandle.current().pid())
                 .build();
-        this.membership = newMembership();
+        this.membership = newMembership(List.of());
     }
 
-    private Membership newMembership() {
+    private Membership newMembership(List<String> formerIds) {
         return new Membership(
                 parts,
                 coordinators,
-                hello.toBuilder().setMemberId(UUID.randomUUID().toString()).build());
+                hello.toBuilder()
+                        .setMemberId(UUID.randomUUID().toString())
+                        .addAllFormerMemberIds(formerIds)
+                        .build());
     }
 
     Membership membership() {
@@ -118,7 +121,7 @@ final class GroupAssigner implements Assigner {
 
     private void rejoin() {
         if (!closed && membership.isOver()) {
-            membership = newMembership();
+            membership = newMembership(membership.idsInUse());
             membership.join();
         }
         rejoining.set(false);

@@ -64,6 +64,10 @@ final class JoinStream {
         call.ifPresentOrElse(Call::start, () -> plan(route.pauseNanos(), this::connect));
     }
 
+    boolean hasJoined() {
+        return joined;
+    }
+
     /** Sends a heartbeat now, or as soon as there is a connection. */
     void beat() {
         call.filter(open -> open.answered).ifPresent(Call::sendHeartbeat);

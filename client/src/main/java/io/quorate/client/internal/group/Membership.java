@@ -18,6 +18,7 @@ import io.quorate.v1.LeaveRequest;
 import io.quorate.v1.LeaveResponse;
 import io.quorate.v1.MemberHeartbeat;
 import io.quorate.v1.MemberHello;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -44,6 +45,8 @@ import org.slf4j.LoggerFactory;
  */
 final class Membership implements JoinStream.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
+    /** The most that the coordinator accepts. */
+    private static final int MAX_FORMER_IDS = 8;
 
     private final ConsumerParts parts;
     private final Inbox inbox;
@@ -93,6 +96,17 @@ final class Membership implements JoinStream.Listener {
     /** Any thread. */
     String id() {
         return hello.getMemberId();
+    }
+
+    /** The ids under which the group may still know this process, because a request to leave can fail. */
+    List<String> idsInUse() {
+        List<String> ids = new ArrayList<>(stream.hasJoined() ? List.of() : hello.getFormerMemberIdsList());
+        if (ids.size() == MAX_FORMER_IDS) {
+            // The first id stays: it is the only one that has certainly joined.
+            ids.remove(1);
+        }
+        ids.add(id());
+        return ids;
     }
 
     /** Any thread. */

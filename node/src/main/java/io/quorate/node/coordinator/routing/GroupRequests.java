@@ -142,7 +142,8 @@ final class GroupRequests implements GroupApi {
             Coordinator coordinator, GroupMembers.Hello hello, MemberStream stream, Consumer<Result<Boolean>> answer) {
         lookUp(() -> findTopics(hello.resume() ? List.of() : hello.topics()), answer, known -> {
             if (stream.isOpen()) {
-                coordinator.join(hello.group(), RequestChecks.profileOf(hello), hello.resume(), stream, answer);
+                Command.Join join = new Command.Join(hello.group(), RequestChecks.profileOf(hello), hello.formerIds());
+                coordinator.join(join, hello.resume(), stream, answer);
             } else {
                 // The client has given up. As a member it would hold partitions for a whole session.
                 answer.accept(new Result.Ok<>(false));

@@ -22,6 +22,7 @@ final class RequestChecks {
     private static final int MAX_MEMBER_ID_LENGTH = 64;
     private static final int MAX_CLIENT_LENGTH = 200;
     private static final int MAX_TOPICS = 100;
+    private static final int MAX_FORMER_IDS = 8;
     private static final int MAX_TEXT_BYTES = 4_096;
     private static final int MAX_TEXT_BYTES_OF_COMMIT = 256 << 10;
     private static final int DEFAULT_SESSION_MILLIS = 10_000;
@@ -46,6 +47,10 @@ final class RequestChecks {
     static Optional<Refusal> hello(GroupMembers.Hello hello, GroupSettings settings) {
         return group(hello.group())
                 .or(() -> member(hello.memberId()))
+                .or(() -> range("former_member_ids", hello.formerIds().size(), 0, MAX_FORMER_IDS, "ids"))
+                .or(() -> each(
+                        hello.formerIds(),
+                        id -> TopicName.checkLike("former_member_ids", "member id", MAX_MEMBER_ID_LENGTH, id)))
                 .or(() -> topics(hello.topics(), 1))
                 .or(() -> hello.instanceId().isEmpty()
                         ? Optional.empty()

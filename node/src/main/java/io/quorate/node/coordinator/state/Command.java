@@ -5,14 +5,33 @@ import io.quorate.raft.log.Payload;
 import java.util.List;
 
 /**
- * A change to one consumer group. The leader decides it from the applied state, while earlier commands may still be on
+ * A change to the consumer groups. The leader decides it from the applied state, while earlier commands may still be on
  * their way. So a command names what it presumes, and the state machine checks that again.
  */
 public sealed interface Command {
     String group();
 
-    /** Adds a member to a managed group. */
-    record Join(String group, Member.Profile member) implements Command {}
+    /**
+     * Adds a member to a managed group.
+     *
+     * @param formerIds unless empty, presumes that no member but these has the instance id
+     */
+    record Join(String group, Member.Profile member, List<String> formerIds) implements Command {
+        public Join(String group, Member.Profile member) {
+            this(group, member, List.of());
+        }
+    }
+
+    /** Sets a group to the leader's state of it, in the format of a snapshot. */
+    record Restate(String group, Payload state) implements Command {}
+
+    /** Drops the groups that the leader does not have, and sets the highest generation of a deleted group. */
+    record Retain(List<String> groups, long retiredGeneration) implements Command {
+        @Override
+        public String group() {
+            return "";
+        }
+    }
 
     /**
      * Ends a membership, in a group of either kind.

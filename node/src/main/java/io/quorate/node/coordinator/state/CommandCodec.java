@@ -24,6 +24,9 @@ public final class CommandCodec {
     private static final int CLASSIC_JOIN = 11;
     private static final int CLASSIC_BEGIN = 12;
     private static final int CLASSIC_SYNC = 13;
+    private static final int REJOIN = 14;
+    private static final int RESTATE = 15;
+    private static final int RETAIN = 16;
 
     record Batch(boolean isTimeSure, List<Command> commands) {}
 
@@ -44,8 +47,15 @@ public final class CommandCodec {
         if (command instanceof Command.Commit commit) {
             out.number(COMMIT).text(commit.member()).number(commit.sequence());
             writeOffsets(out, commit.offsets());
-        } else if (command instanceof Command.Join join) {
+        } else if (command instanceof Command.Join join && join.formerIds().isEmpty()) {
             writeProfile(out.number(JOIN), join.member());
+        } else if (command instanceof Command.Join join) {
+            writeProfile(out.number(REJOIN), join.member());
+            out.list(join.formerIds(), out::text);
+        } else if (command instanceof Command.Restate restate) {
+            out.number(RESTATE).bytes(restate.state());
+        } else if (command instanceof Command.Retain retain) {
+            out.number(RETAIN).list(retain.groups(), out::text).number(retain.retiredGeneration());
         } else if (command instanceof Command.Leave leave) {
             out.number(LEAVE).text(leave.member()).number(leave.joinedIn()).constant(leave.cause());
         } else if (command instanceof Command.Assign assign) {
@@ -91,6 +101,9 @@ public final class CommandCodec {
         int code = in.integer();
         return switch (code) {
             case JOIN -> new Command.Join(group, readProfile(in));
+            case REJOIN -> new Command.Join(group, readProfile(in), in.list(in::text));
+            case RESTATE -> new Command.Restate(group, in.bytes());
+            case RETAIN -> new Command.Retain(in.list(in::text), in.number());
             case LEAVE -> new Command.Leave(group, in.text(), in.number(), in.constant(Command.Cause.values()));
             case ASSIGN ->
                 new Command.Assign(

@@ -15,8 +15,10 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The consumer groups of one coordinator partition. The state depends only on the log: a leader changes it in the same
@@ -29,6 +31,8 @@ public final class GroupStateMachine implements StateMachine {
     public interface Listener {
         void onResults(EntryId entry, List<Result<Effect>> results);
     }
+
+    private static final Result<Effect> RESTATED = new Result.Ok<>(new Effect(false, 0, List.of()));
 
     private final Listener listener;
     private final SortedMap<String, Group> groups = new TreeMap<>();
@@ -62,6 +66,14 @@ public final class GroupStateMachine implements StateMachine {
         return newest;
     }
 
+    /** Returns the commands that turn the state of any replica into the present one. */
+    public List<Command> restatement() {
+        List<Command> commands = new ArrayList<>();
+        commands.add(new Command.Retain(List.copyOf(groups.keySet()), retiredGeneration));
+        groups.forEach((name, group) -> commands.add(new Command.Restate(name, SnapshotCodec.encodeGroup(group))));
+        return commands;
+    }
+
     @Override
     public void apply(LogEntry entry) {
         if (entry.type() == EntryType.COMMAND) {
@@ -78,6 +90,11 @@ public final class GroupStateMachine implements StateMachine {
     }
 
     private Result<Effect> apply(Command command, long timeMillis, boolean isTimeSure) {
+        if (command instanceof Command.Retain retain) {
+            return retain(retain);
+        } else if (command instanceof Command.Restate restate) {
+            return restate(restate);
+        }
         Group group = groups.get(command.group());
         boolean isNew = group == null;
         if (group == null) {
@@ -95,6 +112,24 @@ public final class GroupStateMachine implements StateMachine {
             }
         }
         return result;
+    }
+
+    private Result<Effect> retain(Command.Retain retain) {
+        Set<String> surplus = new TreeSet<>(groups.keySet());
+        retain.groups().forEach(surplus::remove);
+        surplus.forEach(name -> group(name).ifPresent(this::drop));
+        retiredGeneration = retain.retiredGeneration();
+        return RESTATED;
+    }
+
+    /** An equal group stays the same object, because the leader's sessions refer to it. */
+    private Result<Effect> restate(Command.Restate restate) {
+        Optional<Group> present = group(restate.group());
+        if (!present.map(SnapshotCodec::encodeGroup).equals(Optional.of(restate.state()))) {
+            present.ifPresent(this::drop);
+            SnapshotCodec.decode(restate.state(), usage).groups().forEach(group -> groups.put(group.name(), group));
+        }
+        return RESTATED;
     }
 
     private Optional<Refusal> whyNotCreated(Command command) {
@@ -120,7 +155,7 @@ public final class GroupStateMachine implements StateMachine {
         } else if (command instanceof Command.Reset reset) {
             return OffsetRules.reset(group, reset, timeMillis);
         } else if (command instanceof Command.Join join) {
-            return ManagedRules.join(group, join.member());
+            return ManagedRules.join(group, join.member(), join.formerIds());
         } else if (command instanceof Command.Assign assign) {
             return ManagedRules.assign(group, assign);
         } else if (command instanceof Command.Release release) {
@@ -170,10 +205,15 @@ public final class GroupStateMachine implements StateMachine {
         if (!group.members().isEmpty()) {
             return new Result.Refused<>(GroupRefusals.notEmpty(group));
         }
-        group.partitions().forEach(group::forget);
-        groups.remove(group.name());
+        drop(group);
         retiredGeneration = Math.max(retiredGeneration, group.generation);
         return Effect.changed(group);
+    }
+
+    private void drop(Group group) {
+        group.partitions().forEach(group::forget);
+        List.copyOf(group.members().values()).forEach(group::remove);
+        groups.remove(group.name());
     }
 
     @Override

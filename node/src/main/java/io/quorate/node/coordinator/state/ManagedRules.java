@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 final class ManagedRules {
     private ManagedRules() {}
 
-    static Result<Effect> join(Group group, Member.Profile profile) {
+    static Result<Effect> join(Group group, Member.Profile profile, List<String> formerIds) {
         if (group.kind != Kind.MANAGED && !group.members().isEmpty()) {
             return new Result.Refused<>(GroupRefusals.conflict(group, "that assign the partitions themselves"));
         }
@@ -38,6 +38,11 @@ final class ManagedRules {
             return new Result.Refused<>(full.get());
         }
         Optional<Member> predecessor = group.instance(profile.instanceId());
+        if (!formerIds.isEmpty()
+                && predecessor.isPresent()
+                && !formerIds.contains(predecessor.get().id())) {
+            return new Result.Refused<>(GroupRefusals.gone(group, profile));
+        }
         group.kind = Kind.MANAGED;
         group.generation++;
         group.put(new Member(profile, group.generation, Status.ACTIVE));

@@ -23,6 +23,10 @@ final class SnapshotCodec {
         return out.list(state.groups(), group -> write(out, group)).toPayload();
     }
 
+    static Payload encodeGroup(Group group) {
+        return encode(new State(0, List.of(group)));
+    }
+
     private static void write(FieldWriter out, Group group) {
         out.text(group.name())
                 .number(group.generation)

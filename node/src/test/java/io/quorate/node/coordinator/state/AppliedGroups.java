@@ -76,6 +76,10 @@ final class AppliedGroups {
         return machine.group(GROUP).orElseThrow();
     }
 
+    List<Command> restatement() {
+        return machine.restatement();
+    }
+
     StateMachine.Frozen freeze() {
         return machine.freeze();
     }

@@ -101,4 +101,19 @@ class StoredGroupsTest {
 
         assertEquals(before, frozen.encode());
     }
+
+    @Test
+    @DisplayName("give a replica with other, missing and surplus groups the state of its leader")
+    void restated() {
+        state.apply(entryOf(COMMANDS));
+        AppliedGroups other = new AppliedGroups(false);
+        other.accepts(new Command.Join(GROUP, profile("x", "")));
+        other.accepts(new Command.Join("surplus", profile("y", "")));
+
+        other.apply(entryOf(state.restatement()));
+
+        assertEquals(state.snapshot(), other.snapshot());
+        assertEquals(state.group().usage().members, other.group().usage().members);
+        assertEquals(state.group().usage().textBytes, other.group().usage().textBytes);
+    }
 }
