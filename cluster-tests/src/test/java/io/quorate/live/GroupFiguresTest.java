@@ -22,7 +22,6 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -34,7 +33,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  *       -Dfigures=rebalance,failover,crowd,commits [-Dfigures.runs=5] [-Dfigures.groups=1000] [-Dfigures.connections=100]
  * </pre>
  */
-@Isolated
 @DisplayName("Consumer groups on real processes")
 @EnabledIfSystemProperty(
         named = "figures",

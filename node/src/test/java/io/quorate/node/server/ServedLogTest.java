@@ -236,6 +236,7 @@ class ServedLogTest {
                         "grpc.reflection.v1.ServerReflection",
                         "grpc.reflection.v1alpha.ServerReflection",
                         "quorate.v1.ClusterService",
+                        "quorate.v1.GroupService",
                         "quorate.v1.LogService",
                         "quorate.v1.TopicService"),
                 answer.get().getListServicesResponse().getServiceList().stream()
