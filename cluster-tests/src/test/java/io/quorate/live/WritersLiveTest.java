@@ -38,7 +38,6 @@ import org.junit.jupiter.api.Timeout;
 
 /** {@code -Dquorate.partitions=1000} runs the test of many partitions at full size. */
 @DisplayName("Java writers on three real nodes")
-@Execution(ExecutionMode.SAME_THREAD)
 @Timeout(300)
 class WritersLiveTest {
     private static final int PARTITIONS = Integer.getInteger("quorate.partitions", 12);

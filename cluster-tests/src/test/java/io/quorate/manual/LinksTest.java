@@ -31,7 +31,7 @@ class LinksTest {
     /** A page as code, comments, messages and configurations name it. */
     private static final Pattern MENTION = Pattern.compile("\\bdocs/[A-Za-z0-9_/-]+\\.md(?:#([a-z0-9_-]+))?");
 
-    private static final Pattern TEST = Pattern.compile("`([A-Z]\\w+(?:Test|IT))`");
+    private static final Pattern TEST = Pattern.compile("`([A-Z]\\w+(?:Test|[a-z]IT))`");
     private static final Pattern METRIC = Pattern.compile("\\bquorate_[a-z_]*[a-z]\\b");
     private static final Pattern OF_HISTOGRAM = Pattern.compile("_(count|sum|bucket)$");
 
