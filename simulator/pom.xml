@@ -49,7 +49,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- Simulated disks live in the heap. These tests run long enough for the optimising compiler. -->
-          <argLine>-Xms2g -Xmx2g -Xmn1g -XX:+UseParallelGC ${quorate.test-options}</argLine>
+          <argLine>-Xms1g -Xmx2g -Xmn640m -XX:MaxDirectMemorySize=768m -XX:+UseParallelGC ${quorate.test-options}</argLine>
         </configuration>
       </plugin>
     </plugins>

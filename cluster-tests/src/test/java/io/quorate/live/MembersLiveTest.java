@@ -105,7 +105,7 @@ class MembersLiveTest {
             client.admin().createTopic("orders", 1, 3);
             cluster.awaitLeader(client, "orders", 0, 1);
             PlannedChanges changes = new PlannedChanges(cluster, client);
-            try (NumberedLoad load = new NumberedLoad(client, "orders", 0)) {
+            try (NumberedLoad load = NumberedLoad.steady(client, "orders", 0)) {
                 load.awaitProgress("before anything happens", RECORDS_PER_STEP);
                 tellPause("three nodes", load);
                 join(cluster, client);
@@ -163,7 +163,7 @@ class MembersLiveTest {
                 QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
             client.admin().createTopic("orders", 1, 3);
             PartitionInfo led = cluster.awaitLeader(client, "orders", 0, 1);
-            try (NumberedLoad load = new NumberedLoad(client, "orders", 0)) {
+            try (NumberedLoad load = NumberedLoad.steady(client, "orders", 0)) {
                 load.awaitProgress("before anything happens", RECORDS_PER_STEP);
                 int victim = led.leaderId();
 

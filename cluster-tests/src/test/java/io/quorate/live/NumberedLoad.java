@@ -33,6 +33,7 @@ final class NumberedLoad implements AutoCloseable {
     private final QuorateClient client;
     private final String topic;
     private final int ratePerSecond;
+    private final int burst;
     private final Producer producer;
     private final Thread thread;
     private final AtomicBoolean stopped = new AtomicBoolean();
@@ -52,6 +53,16 @@ final class NumberedLoad implements AutoCloseable {
 
     /** @param ratePerSecond records per second, or 0 for full speed. After a pause the load catches up. */
     NumberedLoad(QuorateClient client, String topic, int partition, int ratePerSecond) {
+        this(client, topic, partition, ratePerSecond, 1);
+    }
+
+    /** Writes 10,000 records a second, in bursts that leave the processors to the nodes that start meanwhile. */
+    static NumberedLoad steady(QuorateClient client, String topic, int partition) {
+        return new NumberedLoad(client, topic, partition, 10_000, 250);
+    }
+
+    private NumberedLoad(QuorateClient client, String topic, int partition, int ratePerSecond, int burst) {
+        this.burst = burst;
         this.client = client;
         this.topic = topic;
         this.ratePerSecond = ratePerSecond;
@@ -73,7 +84,7 @@ final class NumberedLoad implements AutoCloseable {
         Pace pace = new Pace(ratePerSecond);
         while (!stopped.get()) {
             long number = sent.getAndIncrement();
-            pace.await(number);
+            pace.await(number - number % burst);
             try {
                 producer.send(
                         LogRecord.of(

@@ -65,8 +65,11 @@ class UpgradeLiveTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
-    private final List<String> released =
-            List.of(ReleasedBuild.directory().resolve("bin").resolve("quorate").toString());
+    /** Like the other processes of tests, these end before the optimising compiler pays off. */
+    private final List<String> released = List.of(
+            "env",
+            "QUORATE_JAVA_OPTS=-XX:TieredStopAtLevel=1",
+            ReleasedBuild.directory().resolve("bin").resolve("quorate").toString());
 
     private final List<String> latest = QuorateProcess.usualLauncher();
 

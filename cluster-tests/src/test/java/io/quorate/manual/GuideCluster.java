@@ -43,7 +43,8 @@ final class GuideCluster implements AutoCloseable {
         Files.createDirectories(directory.resolve("bin"));
         Files.createSymbolicLink(directory.resolve("bin/quorate"), ShippedLauncher.in(directory));
         Files.copy(Pages.ROOT.resolve("README.md"), directory.resolve("README.md"));
-        dev = builder("bin/quorate dev --port 0 --set raft.tick_ms=" + PATIENCE * TICK_MILLIS)
+        dev = builder("bin/quorate dev --port 0 --jvm=-XX:TieredStopAtLevel=1 --set raft.tick_ms="
+                        + PATIENCE * TICK_MILLIS)
                 .start();
         awaitReady();
         for (int node = 1; node <= NODES; node++) {

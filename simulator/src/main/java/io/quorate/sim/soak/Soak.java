@@ -102,6 +102,9 @@ public final class Soak {
                         "-Xmx2g",
                         "-Xms1g",
                         "-Xmn512m",
+                        "-XX:MaxDirectMemorySize=768m",
+                        // The optimising compiler pays off only after some hundred seeds.
+                        "-XX:TieredStopAtLevel=" + (share < 200 ? 1 : 4),
                         "-cp",
                         System.getProperty("java.class.path"),
                         SoakWorker.class.getName(),
