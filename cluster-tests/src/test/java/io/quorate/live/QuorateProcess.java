@@ -42,6 +42,8 @@ final class QuorateProcess {
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-Xlog:disable",
+                "-XX:Tier3InvocationThreshold=1000",
+                "-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false",
                 "-Xmx256m"));
         String archive = "lib/quorate-java-" + System.getProperty("java.version") + ".jsa";
         command.addAll(ShippedLauncher.distribution()

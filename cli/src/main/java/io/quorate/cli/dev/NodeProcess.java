@@ -30,11 +30,14 @@ record NodeProcess(int id, Path configFile, Path log, String heap, List<String> 
 
     private static final int WARNS_OF_UNSAFE = 23;
 
-    /**
-     * Twice the defaults, as in bin/quorate. When three nodes start at once on two cores, compiling start-up code with
-     * C2 would take longer than the start itself. Measured in docs/performance.md.
-     */
-    private static final List<String> LATER_C2 = List.of(
+    /** As in bin/quorate: both compilers start later, and C2 inlines less. docs/performance.md says why. */
+    private static final List<String> COMPILER_OPTIONS = List.of(
+            "-XX:Tier3InvocationThreshold=1000",
+            "-XX:Tier3MinInvocationThreshold=500",
+            "-XX:Tier3CompileThreshold=10000",
+            "-XX:FreqInlineSize=50",
+            "-XX:InlineSmallCode=1000",
+            "-XX:MaxInlineLevel=6",
             "-XX:Tier4InvocationThreshold=10000",
             "-XX:Tier4MinInvocationThreshold=1200",
             "-XX:Tier4CompileThreshold=30000",
@@ -65,9 +68,10 @@ record NodeProcess(int id, Path configFile, Path log, String heap, List<String> 
         command.add("-Xmx" + heap);
         command.add("-XX:+UseSerialGC");
         command.add("-XX:+ExitOnOutOfMemoryError");
-        command.addAll(LATER_C2);
+        command.addAll(COMPILER_OPTIONS);
         command.add("-Xlog:disable");
         command.add("-Dio.grpc.netty.shaded.io.netty.leakDetection.level=disabled");
+        command.add("-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false");
         if (javaVersion >= WARNS_OF_NATIVE_ACCESS) {
             command.add("--enable-native-access=ALL-UNNAMED");
         }

@@ -10,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
@@ -59,7 +60,8 @@ public final class HttpServer implements AutoCloseable {
         this.limits = limits;
         this.router = new Router(backend);
         this.clients = new Clients(limits, loop);
-        QueuedThreadPool threads = new QueuedThreadPool(THREADS, 1);
+        // Jetty's own queue would start JMX, which delays the start of the node.
+        QueuedThreadPool threads = new QueuedThreadPool(THREADS, 1, new LinkedBlockingQueue<>());
         threads.setName(threadName);
         threads.setDaemon(true);
         threads.setReservedThreads(0);
