@@ -11,7 +11,7 @@
   <description>The quorate command: server, dev cluster and every client verb.</description>
 
   <properties>
-    <!-- No other module is being built by now, so the tests can use both processors. -->
+    <!-- Only the simulator runs meanwhile, at the lowest priority, so the tests can use both processors. -->
     <forkCount>2</forkCount>
     <quorate.unpublished>true</quorate.unpublished>
     <!-- The directory of an unpacked release: bin/quorate and lib/*.jar. -->

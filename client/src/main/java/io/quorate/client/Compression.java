@@ -7,7 +7,7 @@ public enum Compression {
     /** Slow, but part of every platform. */
     GZIP,
     SNAPPY,
-    /** Takes the least processor time. */
+    /** Fast, and works without native code. */
     LZ4,
     /** Makes smaller batches than LZ4, and takes more processor time. */
     ZSTD
