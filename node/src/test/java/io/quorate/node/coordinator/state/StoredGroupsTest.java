@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 @DisplayName("The entries and snapshots of a coordinator")
 class StoredGroupsTest {
-    /** Every kind of command. They leave members, owners, offsets and a classic round behind. */
+    /** The commands with the codes 1 to 13. They leave members, owners, offsets and a classic round behind. */
     private static final List<Command> COMMANDS = List.of(
             new Command.Reset("gone", List.of(new NewOffset(1, 2, 0, ""))),
             new Command.Touch("gone"),
@@ -69,6 +69,19 @@ class StoredGroupsTest {
         assertEquals(
                 new Group.StoredOffset(Long.MAX_VALUE, "zwölf", AppliedGroups.NOW + 1, 6, 4),
                 state.group().offsets().get(1L));
+    }
+
+    @Test
+    @DisplayName("keep the bytes of the commands that rejoin, restate and retain")
+    void rejoinRestateRetain() throws IOException {
+        List<Command> commands = List.of(
+                new Command.Join(GROUP, profile("c", "pod-1"), List.of("a", "b")),
+                new Command.Restate(GROUP, Payload.utf8("state")),
+                new Command.Retain(List.of(GROUP, "classic"), 300));
+        Payload stored = fixture("entry-1-codes-14-to-16");
+
+        assertEquals(stored, entryOf(commands));
+        assertEquals(commands, CommandCodec.decode(stored).commands());
     }
 
     @Test
