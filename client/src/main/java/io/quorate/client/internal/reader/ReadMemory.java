@@ -51,7 +51,9 @@ public final class ReadMemory {
 
     /** Whether there is room for a response that has arrived. It may take the memory that no window needs. */
     boolean canHold(long bytes) {
-        return held + bytes + wideWindows * WIDE_WINDOW_BYTES + mediumWindows * MEDIUM_WINDOW_BYTES <= 2 * limit;
+        // While there is room for a request, a dropped response would be fetched and dropped without end.
+        return held + ReadStream.RESPONSE_BYTES <= limit
+                || held + bytes + wideWindows * WIDE_WINDOW_BYTES + mediumWindows * MEDIUM_WINDOW_BYTES <= 2 * limit;
     }
 
     boolean admits(long bytes) {

@@ -36,6 +36,17 @@ class ReadMemoryTest {
     }
 
     @Test
+    @DisplayName("keeps a response of any size if it would ask for that response again at once")
+    void largeResponse() {
+        assertTrue(memory.canHold(BYTES + 1));
+
+        memory.hold(BYTES / 2);
+        memory.change(BYTES / 2);
+
+        assertFalse(memory.canHold(BYTES / 2 + 1));
+    }
+
+    @Test
     @DisplayName("tells waiting readers about room, in their order and as far as it goes")
     void waiting() {
         List<String> told = new ArrayList<>();
