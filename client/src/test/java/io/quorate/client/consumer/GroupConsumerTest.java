@@ -73,6 +73,18 @@ class GroupConsumerTest extends ConsumerFixture {
     }
 
     @Test
+    @DisplayName("whose handler closes the client commits the earlier records, and ends its run")
+    void closeClientInHandler() {
+        join(config).run(record -> {
+            if (record.offset() == 2) {
+                client.close();
+            }
+        });
+
+        assertEquals(List.of("commit 0@2"), events);
+    }
+
+    @Test
     @DisplayName("commits a moving partition before it releases it, and does not touch the others")
     void handOver() {
         GroupConsumer member = join(config);

@@ -294,6 +294,14 @@ public class PollingConsumer implements Consumer {
         }
     }
 
+    /** As {@link #close}, but a call from a handler commits at once: the client's loop ends before the handler does. */
+    public final void closeWithClient() {
+        close();
+        if (polling.isHeldByCurrentThread()) {
+            shutDown(false);
+        }
+    }
+
     /** Takes the lock, unless a handler hangs. */
     private boolean awaitPollingThread() {
         long nanos = Durations.nanos(parts.cluster().config().requestTimeout());
@@ -305,7 +313,7 @@ public class PollingConsumer implements Consumer {
         }
     }
 
-    /** @param idle whether this is the polling thread. If not, that thread gives the partitions up later */
+    /** @param idle whether no handler runs. Otherwise the polling thread gives the partitions up later */
     private void shutDown(boolean idle) {
         // An interrupt usually is the reason for closing, and must not prevent the last commit.
         boolean interrupted = Thread.interrupted();

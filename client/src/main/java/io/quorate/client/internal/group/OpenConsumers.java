@@ -25,7 +25,7 @@ public final class OpenConsumers {
     private final ReaderScope scope;
     private final Admin admin;
     private final Coordinators coordinators;
-    private final Set<Consumer> open = ConcurrentHashMap.newKeySet();
+    private final Set<PollingConsumer> open = ConcurrentHashMap.newKeySet();
 
     public OpenConsumers(ReaderScope scope, Admin admin) {
         this.scope = scope;
@@ -84,9 +84,9 @@ public final class OpenConsumers {
     public List<RuntimeException> closeAll() {
         List<RuntimeException> failures = new ArrayList<>();
         open.forEach(Consumer::stop);
-        for (Consumer consumer : open) {
+        for (PollingConsumer consumer : open) {
             try {
-                consumer.close();
+                consumer.closeWithClient();
             } catch (RuntimeException e) {
                 failures.add(e);
             }
