@@ -17,10 +17,13 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -100,6 +103,30 @@ class GroupVerbsTest {
         cli().withInput("new\n").run("append", "news");
 
         assertEquals(new Ran(0, "new\n", ""), run("tail news -g late -n 1"));
+    }
+
+    @Test
+    @DisplayName("read fails if the cluster goes away while the member may read no partition")
+    void clusterGone() throws Exception {
+        Path own = Files.createDirectory(directory.resolve("gone"));
+        CompletableFuture<Ran> read;
+        try (QuorateServer node = OneNode.start(own);
+                QuorateClient other = QuorateClient.connect(node.clientAddress())) {
+            other.admin().createTopic("held", 2, 1);
+            CliUnderTest cli = new CliUnderTest(own, Map.of("QUORATE_BOOTSTRAP", node.clientAddress()));
+            cli.withInput("x\n").run("append", "held");
+            // A member whose handler closes the client does not leave, so it never hands a partition over.
+            QuorateClient owner = QuorateClient.connect(node.clientAddress());
+            owner.consumer("gone", "held", ConsumerConfig.DEFAULT.withSessionTimeout(Duration.ofMinutes(5)))
+                    .run(record -> owner.close());
+            read = CompletableFuture.supplyAsync(() -> cli.run("read", "held", "-g", "gone", "--timeout", "1s"));
+            while (!read.isDone() && other.groups().describe("gone").members().size() < 2) {
+                Thread.onSpinWait();
+            }
+        }
+
+        Ran ran = read.get(30, TimeUnit.SECONDS);
+        assertEquals(6, ran.exitCode(), ran.err());
     }
 
     @Test

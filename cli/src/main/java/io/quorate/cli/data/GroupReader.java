@@ -62,19 +62,19 @@ final class GroupReader {
         written.commitAs(member);
         Runtime.getRuntime().addShutdownHook(new Thread(() -> onSignal(member), "quorate-leave"));
         try {
-            printAll(member, group);
+            printAll(client, member, group);
         } finally {
             printingEnded.countDown();
             leave(member);
         }
     }
 
-    private void printAll(GroupConsumer member, String group) {
+    private void printAll(QuorateClient client, GroupConsumer member, String group) {
         long lastRecordNanos = System.nanoTime();
         while (recordsLeft > 0 && !signalled && (follow || !isAtEnd(member))) {
             List<ConsumedRecord> records = member.poll(POLL);
             if (records.isEmpty()) {
-                onIdle(member, group, Duration.ofNanos(System.nanoTime() - lastRecordNanos));
+                onIdle(client, member, group, Duration.ofNanos(System.nanoTime() - lastRecordNanos));
             } else {
                 print(records.subList(0, (int) Math.min(recordsLeft, records.size())));
                 lastRecordNanos = System.nanoTime();
@@ -105,7 +105,7 @@ final class GroupReader {
                                 at.getValue().position().orElse(-1) >= ends.getOrDefault(at.getKey(), Long.MAX_VALUE));
     }
 
-    private void onIdle(GroupConsumer member, String group, Duration idle) {
+    private void onIdle(QuorateClient client, GroupConsumer member, String group, Duration idle) {
         if (idle.compareTo(NOTICE_AFTER) > 0 && member.assignment().isEmpty()) {
             tellOfWaiting(group);
         }
@@ -115,6 +115,11 @@ final class GroupReader {
                 if (progress.trouble().isPresent()) {
                     throw progress.trouble().get();
                 }
+            }
+            if (member.assignment().stream()
+                    .allMatch(each -> member.fencingToken(each).isEmpty())) {
+                // A member that may read nothing meets no trouble. This call fails if the coordinator is gone.
+                client.groups().describe(group);
             }
         }
     }
