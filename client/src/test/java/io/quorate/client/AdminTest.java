@@ -141,7 +141,7 @@ class AdminTest {
 
         assertEquals("NO_QUORUM", error.reason());
         assertTrue(error.getMessage().contains("nodes 2, 3 do not answer"), error.getMessage());
-        assertTrue(error.isRetriable());
+        assertTrue(error.isTransient());
     }
 
     @Test
