@@ -11,7 +11,6 @@ import io.quorate.node.seam.EventLoop;
 import io.quorate.wire.GrpcTarget;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
@@ -26,7 +25,7 @@ final class Dialer {
     private final EventLoop loop;
     private final NetworkThread network;
     private final List<ManagedChannel> channels = new ArrayList<>();
-    private final CountDownLatch closed = new CountDownLatch(1);
+    private volatile boolean closed;
 
     Dialer(EventLoop loop, NetworkThread network) {
         this.loop = loop;
@@ -48,13 +47,13 @@ final class Dialer {
     /** Ends all channels. The caller opens none afterwards. */
     void close() {
         channels.forEach(ManagedChannel::shutdownNow);
-        closed.countDown();
+        closed = true;
     }
 
-    /** Returns false if the time ran out. Any thread but the loop. */
+    /** Returns false if {@link #close} has not run, or the time ran out. Any thread but the loop. */
     boolean awaitClosed(long time, TimeUnit unit) throws InterruptedException {
         long deadlineNanos = loop.clock().nanoTime() + unit.toNanos(time);
-        if (!closed.await(time, unit)) {
+        if (!closed) {
             return false;
         }
         for (ManagedChannel channel : channels) {

@@ -220,10 +220,10 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Waits until {@link #close} has run and all channels have ended. They need the loop until then, because a name
+     * Waits after {@link #close} until all channels have ended. They need the loop until then, because a name
      * resolver's thread may still be starting a connection. Any thread but the loop.
      *
-     * @return false if the time ran out
+     * @return false if the transport is open, or the time ran out
      */
     public boolean awaitClosed(long time, TimeUnit unit) throws InterruptedException {
         return dialer.awaitClosed(time, unit);

@@ -399,7 +399,9 @@ public final class QuorateServer implements AutoCloseable {
                 ports.close();
             });
             stopRuntime();
+            CountDownLatch disconnected = new CountDownLatch(1);
             loop.execute(transport::close);
+            loop.execute(disconnected::countDown);
             if (peerServer != null) {
                 peerServer.shutdownNow();
                 await(STEP_TIMEOUT, peerServer::awaitTermination);
@@ -407,6 +409,7 @@ public final class QuorateServer implements AutoCloseable {
             for (WorkerThread worker : new WorkerThread[] {flushThread, readThread, backgroundThread, decodeThread}) {
                 await(STEP_TIMEOUT, (time, unit) -> worker.close(Duration.of(time, unit.toChronoUnit())));
             }
+            await(STEP_TIMEOUT, disconnected::await);
             await(STEP_TIMEOUT, transport::awaitClosed);
             loop.close(withinDeadline(STEP_TIMEOUT));
             return interrupted;

@@ -249,7 +249,10 @@ class GrpcTransportTest {
                 node.ask(() -> node.transport.forwardChannel(N2)).orElseThrow();
 
         channel.getState(true);
-        node.loop.execute(node.transport::close);
+        node.ask(() -> {
+            node.transport.close();
+            return true;
+        });
 
         assertTrue(node.transport.awaitClosed(30, TimeUnit.SECONDS));
         assertTrue(channel.isTerminated());
