@@ -28,6 +28,7 @@ final class GroupSettling {
     private final BooleanSupplier othersAreDone;
 
     private long waitedMillis;
+    private long mostCommitted;
     private long generation;
     private long generationSinceMillis;
     private Optional<Obstacle> obstacle = Optional.of(new Obstacle(Invariant.CONVERGENCE, "no node describes it"));
@@ -70,6 +71,15 @@ final class GroupSettling {
         if (description.summary().generation() > generation) {
             generation = description.summary().generation();
             generationSinceMillis = clients.time().nowMillis();
+        }
+        long committed = description.partitions().stream()
+                .flatMap(at -> at.committed().stream())
+                .mapToLong(last -> last.offset())
+                .sum();
+        if (committed > mostCommitted) {
+            // A slow member with a long backlog is no fault. The logs have ended, so its progress ends too.
+            mostCommitted = committed;
+            waitedMillis = 0;
         }
         if (obstacle.isPresent() && othersAreDone.getAsBoolean()) {
             obstacle = obstacleIn(description);
