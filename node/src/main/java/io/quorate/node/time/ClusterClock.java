@@ -48,6 +48,9 @@ public final class ClusterClock {
     /** A peer's clock is ignored after this much silence. */
     static final long SILENCE_MILLIS = 10_000;
 
+    /** The longest wait for the peers' clocks after a start. Each peer tells its clock at least every second. */
+    static final long CHECK_MILLIS = 3_000;
+
     private static final long COMPARE_EVERY_MILLIS = 1_000;
     private static final long NANOS_PER_MILLI = 1_000_000;
 
@@ -55,6 +58,7 @@ public final class ClusterClock {
     private final IntSupplier nodes;
     private final SteadyTime steady;
     private final Consumer<SteadyTime.Note> memory;
+    private final long startedAt;
     private final SortedMap<NodeId, PeerClock> peers = new TreeMap<>();
 
     /** The cluster's time minus monotonic time, in ms. */
@@ -70,6 +74,9 @@ public final class ClusterClock {
     /** Whether the time was agreed with peers, or this node is the whole cluster. */
     private boolean isShared;
 
+    /** Whether the wait for the peers' clocks after the start has ended. */
+    private boolean isChecked;
+
     private HeardClocks heard;
 
     /**
@@ -82,6 +89,7 @@ public final class ClusterClock {
         this.nodes = nodes;
         this.steady = new SteadyTime(note, monotonicMillis());
         this.memory = memory;
+        this.startedAt = monotonicMillis();
         this.notedAt = monotonicMillis() - ClockMemory.NOTE_EVERY_MILLIS;
         compareClocks();
     }
@@ -139,6 +147,19 @@ public final class ClusterClock {
         return heard.isMajority()
                 ? Math.max(0, steady.earliest(Math.min(heard.earlier() + passed, ahead + monotonic), monotonic))
                 : 0;
+    }
+
+    /**
+     * Whether the node has just started, and no majority of the clocks has confirmed its time yet. Records must get no
+     * timestamp meanwhile: with one that is too early, retention would delete them at once.
+     */
+    public boolean isBeingChecked() {
+        return !isChecked && monotonicMillis() - startedAt < CHECK_MILLIS;
+    }
+
+    /** A node of the first release tells no clock, so a wait for it would only pause the writers. */
+    public void hearPeerWithoutClock() {
+        isChecked = true;
     }
 
     /** Returns the state of the local clock, for this node's status. */
@@ -202,6 +223,10 @@ public final class ClusterClock {
         } else if (!isShared) {
             ahead = steadiest(others, own, monotonic) - monotonic;
         }
+        if (!heard.isMajority() || !heard.agree()) {
+            ahead = steady.withoutLeapBack(ahead + monotonic, monotonic) - monotonic;
+        }
+        isChecked |= heard.isConfirmed();
         ownAhead = own - monotonic;
         comparedAt = monotonic;
         if (monotonic - notedAt >= ClockMemory.NOTE_EVERY_MILLIS) {
@@ -221,7 +246,7 @@ public final class ClusterClock {
     /** Returns the start of the longest period without a leap, among the peers whose clocks agree with {@code now}. */
     private static long watchedSince(List<PeerClock> others, long now, long monotonic) {
         return others.stream()
-                .filter(peer -> Math.abs(peer.millis(monotonic) - now) <= DIFFERENCE_MILLIS)
+                .filter(peer -> peer.isSteady() && Math.abs(peer.millis(monotonic) - now) <= DIFFERENCE_MILLIS)
                 .mapToLong(PeerClock::steadySinceMillis)
                 .min()
                 .orElse(Long.MAX_VALUE);

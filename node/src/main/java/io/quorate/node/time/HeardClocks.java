@@ -10,12 +10,17 @@ import java.util.List;
  * @param earlier the median, or the earlier of the two
  * @param later the median, or the later of the two
  * @param isMajority whether more than half of the cluster's nodes are heard
+ * @param isConfirmed whether more than half of the cluster's nodes agree with the median
  */
-record HeardClocks(long earlier, long later, int count, boolean isMajority) {
+record HeardClocks(long earlier, long later, int count, boolean isMajority, boolean isConfirmed) {
     static HeardClocks of(List<Long> clocks, int nodes) {
         List<Long> sorted = clocks.stream().sorted().toList();
         int count = sorted.size();
-        return new HeardClocks(sorted.get((count - 1) / 2), sorted.get(count / 2), count, 2 * count > nodes);
+        long earlier = sorted.get((count - 1) / 2);
+        long agreeing = sorted.stream()
+                .filter(millis -> Math.abs(millis - earlier) <= ClusterClock.DIFFERENCE_MILLIS)
+                .count();
+        return new HeardClocks(earlier, sorted.get(count / 2), count, 2 * count > nodes, 2 * agreeing > nodes);
     }
 
     /** Whether the middle clocks are close enough to give one time. */

@@ -17,6 +17,7 @@ final class PeerClock {
     private long windowBegan;
     private long heardAt;
     private long steadySinceMillis;
+    private boolean isSteady;
 
     /** @param monotonicMillis this node's monotonic time when the reading arrived */
     PeerClock(ClockReading first, long monotonicMillis) {
@@ -36,6 +37,7 @@ final class PeerClock {
         ahead = Math.max(ahead, latest);
         heardAt = monotonicMillis;
         steadySinceMillis = reading.steadySinceMillis();
+        isSteady = steadySinceMillis < reading.wallMillis();
     }
 
     /** Returns the estimated time on the peer's clock. */
@@ -45,6 +47,11 @@ final class PeerClock {
 
     long silentMillis(long monotonicMillis) {
         return monotonicMillis - heardAt;
+    }
+
+    /** Whether the peer has seen its clock run without a leap. Otherwise it can confirm no time. */
+    boolean isSteady() {
+        return isSteady;
     }
 
     /** Returns the time on the peer's clock since which the peer has seen no leap. */

@@ -116,6 +116,12 @@ final class SteadyTime {
         doubt = Optional.empty();
     }
 
+    /** Returns {@code millis}, or the steady time if {@code millis} is a leap backwards. */
+    long withoutLeapBack(long millis, long monotonicMillis) {
+        long steady = ahead + monotonicMillis;
+        return begun && steady - millis > LEAP_MILLIS ? steady : millis;
+    }
+
     /** Returns a lower bound for the real time when the clocks show {@code millis}. */
     long earliest(long millis, long monotonicMillis) {
         return begun ? Math.min(millis, ahead + monotonicMillis) : millis;

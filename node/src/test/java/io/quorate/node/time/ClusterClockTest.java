@@ -2,6 +2,7 @@
 package io.quorate.node.time;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.seam.Clock;
@@ -154,6 +155,44 @@ class ClusterClockTest {
         }
 
         @Test
+        @DisplayName("is checked once a majority of all clocks agrees, and not by two wrong ones of five")
+        void checked() {
+            machine.wallMillis = NOW - YEAR;
+            ClusterClock clock = clockOf(5);
+            assertTrue(clock.isBeingChecked());
+            clock.hear(SECOND, justStarted(NOW - YEAR));
+            clock.hear(THIRD, steady(NOW));
+            clock.hear(new NodeId(4), steady(NOW));
+            assertTrue(clock.isBeingChecked());
+
+            clock.hear(new NodeId(5), steady(NOW));
+
+            assertFalse(clock.isBeingChecked());
+            assertNear(NOW, clock.millis());
+        }
+
+        @Test
+        @DisplayName("waits for the check only briefly, and not for peers that tell no clock")
+        void checkEnds() {
+            ClusterClock cutOff = clockOf(3);
+            pass(cutOff, ClusterClock.CHECK_MILLIS);
+            assertFalse(cutOff.isBeingChecked());
+
+            ClusterClock upgraded = clockOf(3);
+            upgraded.hearPeerWithoutClock();
+            assertFalse(upgraded.isBeingChecked());
+        }
+
+        @Test
+        @DisplayName("does not follow its own clock into the past while it hears no majority")
+        void aloneInThePast() {
+            clockOf(1);
+            machine.wallMillis = NOW - YEAR;
+
+            assertNear(NOW, restarted(3).millis());
+        }
+
+        @Test
         @DisplayName("does not mistake late messages for a slow clock")
         void lateMessages() {
             ClusterClock clock = clockOf(3);
@@ -283,6 +322,19 @@ class ClusterClockTest {
                     machine.wallMillis,
                     clock.reading().steadySinceMillis(),
                     "this node cannot confirm the time either");
+        }
+
+        @Test
+        @DisplayName("does not follow peers that have just started with the same date in the past")
+        void noWitnessOfThePast() {
+            clockOf(1);
+            machine.wallMillis -= YEAR;
+            ClusterClock clock = restarted(3);
+
+            clock.hear(SECOND, justStarted(machine.wallMillis));
+            clock.hear(THIRD, justStarted(machine.wallMillis));
+
+            assertNear(NOW, clock.millis());
         }
 
         @Test
