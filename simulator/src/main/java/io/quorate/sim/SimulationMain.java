@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim;
 
+import io.quorate.sim.fault.ElectionStorm;
 import io.quorate.sim.run.Simulation;
 import io.quorate.sim.run.SimulationFailure;
 import io.quorate.sim.scenario.Plot;
@@ -22,6 +23,7 @@ import java.nio.file.Path;
  *   replay FILE           runs a scenario and prints its timeline if it fails
  *   plot PLOT FIRST SEEDS runs SEEDS seeds from FIRST on, all with this plot
  *   groups FIRST SEEDS    runs the next SEEDS seeds from FIRST on that have consumer groups
+ *   storm SEED GROUPS     makes this many groups elect leaders at once, on slow disks
  *   soak SEEDS [FIRST [PROCESSES [DIRECTORY]]]
  *                         runs SEEDS seeds in several processes; exits with 1 if a seed failed
  *                         or an expected rare state was not reached
@@ -48,6 +50,8 @@ public final class SimulationMain {
             }
             case "groups" ->
                 SoakWorker.runWithConsumerGroups(Long.decode(arguments[1]), Integer.parseInt(arguments[2]), System.out);
+            case "storm" ->
+                System.out.println(ElectionStorm.run(Long.decode(arguments[1]), Integer.parseInt(arguments[2])));
             case "soak" -> {
                 Soak.Options options = new Soak.Options(
                         Integer.parseInt(arguments[1]),

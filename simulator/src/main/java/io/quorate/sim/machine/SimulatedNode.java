@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.NoSpaceException;
+import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.NodeRuntime;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.api.ClusterView;
@@ -237,6 +238,12 @@ public final class SimulatedNode {
                 executor(loop, "-background", () -> 1_000L * prng.nextInt(5_000), READ_REPORT_LATE_ONE_IN);
         threads = new NodeThreads(loop, flush, read, background);
         loop.execute(this::startRuntime);
+    }
+
+    /** Makes each write and force of the flush thread take this long, until the process ends. */
+    public void chargeFlushOperations(long nanos) {
+        SimulatedDisk mounted = (SimulatedDisk) disk.mounted();
+        threads().flush().charge(() -> mounted.operations() * nanos);
     }
 
     private NodeThreads threads() {

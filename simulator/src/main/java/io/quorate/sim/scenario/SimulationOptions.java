@@ -289,6 +289,32 @@ public record SimulationOptions(
                 clockErrorMillisMax);
     }
 
+    /** A copy with three nodes, no random faults, no retention, and the default election timeout of 400 to 800 ms. */
+    public SimulationOptions threeCalmNodes() {
+        SimulationOptions calm = calm();
+        return new SimulationOptions(
+                3,
+                topics,
+                partitions,
+                3,
+                faultyMillis,
+                20,
+                new RaftConfig(20, 3, PLENTY_BYTES, PLENTY_BYTES, 256, PLENTY_BYTES, PLENTY_BYTES).quiescingAfter(50),
+                logStore,
+                new DiskLimits(400, 32 << 20, 16 << 20, 1_000),
+                HOUR_MILLIS,
+                maxInflightBytes,
+                1_000,
+                false,
+                calm.network,
+                calm.disk,
+                NO_FAULTS,
+                workload.keepingAnyBytes(),
+                false,
+                0,
+                SMALL_CLOCK_ERROR_MILLIS);
+    }
+
     /** A copy in which records are deleted only by age, after an hour. No run lasts that long. */
     SimulationOptions keepingForAnHour() {
         return new SimulationOptions(

@@ -24,6 +24,7 @@ public final class VirtualExecutor implements Executor {
     /** The action of the scheduled event: run a task, or report its result. */
     private Runnable step = this::work;
 
+    private LongSupplier spentNanos = () -> 0;
     private boolean busy;
     private boolean overdue;
     private long overdueSinceNanos;
@@ -78,6 +79,11 @@ public final class VirtualExecutor implements Executor {
         return overdue && !dead ? time.nowNanos() - overdueSinceNanos : 0;
     }
 
+    /** Delays each result by the amount that {@code spentNanos} grows during its task. */
+    public void charge(LongSupplier spentNanos) {
+        this.spentNanos = spentNanos;
+    }
+
     public void kill() {
         dead = true;
         tasks.clear();
@@ -105,6 +111,7 @@ public final class VirtualExecutor implements Executor {
 
     private void work() {
         List<Runnable> reports = new ArrayList<>();
+        long spentBefore = spentNanos.getAsLong();
         loop.holdBack(reports);
         try {
             tasks.remove().run();
@@ -113,8 +120,9 @@ public final class VirtualExecutor implements Executor {
         } finally {
             loop.stopHoldingBack();
         }
-        long delayNanos = reportNanos.getAsLong();
-        if (delayNanos == 0 || reports.isEmpty()) {
+        long lateNanos = reportNanos.getAsLong();
+        long delayNanos = spentNanos.getAsLong() - spentBefore + (reports.isEmpty() ? 0 : lateNanos);
+        if (delayNanos == 0) {
             report(reports);
         } else {
             step = () -> report(reports);
