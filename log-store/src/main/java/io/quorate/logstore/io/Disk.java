@@ -82,6 +82,22 @@ public interface Disk {
         return 0;
     }
 
+    /** Keeps files open until it is closed. Close it exactly once. */
+    interface Hold extends AutoCloseable {
+        @Override
+        void close();
+    }
+
+    /**
+     * Keeps the handles of this disk ready for use. A disk from {@link OpenLogs} closes unused files and opens them
+     * again on demand. A change of several steps takes a hold first, so that it cannot run out of handles halfway.
+     *
+     * @throws NoHandleException if the files cannot be opened again; nothing has changed
+     */
+    default Hold hold() throws IOException {
+        return () -> {};
+    }
+
     /** Bytes that can still be written to the file system of {@code directory}. */
     long freeBytes(Path directory) throws IOException;
 

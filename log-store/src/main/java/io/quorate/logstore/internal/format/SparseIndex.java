@@ -61,7 +61,7 @@ public final class SparseIndex {
     }
 
     public SparseIndex(int intervalBytes) {
-        this(intervalBytes, 16);
+        this(intervalBytes, 1);
     }
 
     private SparseIndex(int intervalBytes, int capacity) {

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UncachedFile implements DiskFile {
     private static final int BUFFER_BYTES = 128 << 10;
+    private static final int SMALL_BUFFER_BYTES = 8 << 10;
 
     private final DiskFile direct;
     private final Scratch scratch;
@@ -27,22 +28,19 @@ public final class UncachedFile implements DiskFile {
     /** An aligned read buffer that several files can share, one read at a time. */
     public static final class Scratch {
         private final int blockBytes;
-        private final ByteBuffer blocks;
+        /** Small until a read needs more, because a start may read thousands of empty logs. */
+        private ByteBuffer blocks = ByteBuffer.allocate(0);
+
         private @Nullable DiskFile file;
         private long position;
 
         /**
-         * Allocates the buffer.
+         * Creates an empty buffer.
          *
          * @param blockBytes {@link Disk#directBlockBytes}; with 0, reads have to use the cache
          */
         public Scratch(int blockBytes) {
             this.blockBytes = blockBytes;
-            this.blocks = blockBytes == 0
-                    ? ByteBuffer.allocate(0)
-                    : ByteBuffer.allocateDirect(BUFFER_BYTES + blockBytes - 1)
-                            .alignedSlice(blockBytes)
-                            .slice(0, BUFFER_BYTES);
         }
 
         boolean holds(DiskFile wanted, long at) {
@@ -53,7 +51,14 @@ public final class UncachedFile implements DiskFile {
             file = null;
             position = at & -blockBytes;
             long end = at + wanted + blockBytes - 1 & -blockBytes;
-            blocks.clear().limit((int) Math.min(BUFFER_BYTES, end - position));
+            int bytes = (int) Math.min(BUFFER_BYTES, end - position);
+            if (blocks.capacity() < bytes) {
+                int capacity = bytes <= SMALL_BUFFER_BYTES ? SMALL_BUFFER_BYTES : BUFFER_BYTES;
+                blocks = ByteBuffer.allocateDirect(capacity + blockBytes - 1)
+                        .alignedSlice(blockBytes)
+                        .slice(0, capacity);
+            }
+            blocks.clear().limit(bytes);
             blocks.limit(from.read(blocks, position));
             // Set last, so that the buffer counts as empty after a failed read.
             file = from;

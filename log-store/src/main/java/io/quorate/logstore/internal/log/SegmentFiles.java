@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cache of open segment files with their indexes. It holds the active segment and the most recently read sealed ones,
@@ -32,7 +33,7 @@ public final class SegmentFiles {
     private final StoreIdentity identity;
     private final LogStoreConfig config;
     /** By base index, least recently used first. */
-    private final Map<Long, Handle> handles = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<Long, Handle> handles = new LinkedHashMap<>(2, 0.75f, true);
 
     private boolean closed;
 
@@ -48,6 +49,9 @@ public final class SegmentFiles {
         private volatile SparseIndex index;
         private boolean pinned;
         private int users;
+        /** Taken for the first user. A reader would mistake a file that cannot be opened again for a damaged one. */
+        private Disk.@Nullable Hold hold;
+
         private boolean dropped;
 
         private Handle(DiskFile file, SparseIndex index, boolean pinned) {
@@ -73,6 +77,9 @@ public final class SegmentFiles {
         public void close() throws IOException {
             synchronized (SegmentFiles.this) {
                 users--;
+                if (users == 0) {
+                    requireNonNull(hold).close();
+                }
                 closeIfUnused();
             }
         }
@@ -117,6 +124,9 @@ public final class SegmentFiles {
             handle = openSealed(segment);
             handles.put(segment.baseIndex(), handle);
         }
+        if (handle.users == 0) {
+            handle.hold = disk.hold();
+        }
         handle.users++;
         evict();
         return handle;
@@ -124,7 +134,7 @@ public final class SegmentFiles {
 
     private Handle openSealed(Segment segment) throws IOException {
         DiskFile file = disk.open(segment.path());
-        try {
+        try (Disk.Hold held = disk.hold()) {
             return new Handle(file, indexOf(segment, file), false);
         } catch (IOException | RuntimeException e) {
             file.close();

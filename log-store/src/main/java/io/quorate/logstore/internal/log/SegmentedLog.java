@@ -414,8 +414,14 @@ public final class SegmentedLog {
 
     /** Forces the marks in the background. They may be late, but a failed force fails the store. */
     private void forceMarks() {
-        try {
+        if (!hardState.isDirty()) {
+            return;
+        }
+        try (Disk.Hold held = disk.hold()) {
             hardState.force();
+        } catch (NoHandleException shortage) {
+            // The next force of the hard state writes them.
+            background.skipped();
         } catch (IOException e) {
             background.fail(new StorageException(hardState.path(), "cannot force the marks", e));
         }
@@ -489,7 +495,8 @@ public final class SegmentedLog {
     }
 
     private static FrameReader readerOf(Segment segment, SegmentFiles.Handle handle) {
-        return new FrameReader(segment.path(), handle.file(), segment.seed(), READ_BUFFER_BYTES);
+        return new FrameReader(segment.path(), handle.file(), segment.seed(), (int)
+                Math.min(READ_BUFFER_BYTES, segment.extent().end()));
     }
 
     /** Reads the bytes of a segment's last block up to {@code end}. */

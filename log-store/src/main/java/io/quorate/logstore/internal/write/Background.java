@@ -58,7 +58,7 @@ public final class Background {
     }
 
     /** Counts an optional step that could not be done. The store continues without it. */
-    void skipped() {
+    public void skipped() {
         synchronized (gate) {
             skippedSteps++;
         }

@@ -3,6 +3,7 @@ package io.quorate.logstore.internal.write;
 
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.DurableFile;
+import io.quorate.logstore.io.NoHandleException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,13 +22,13 @@ public final class CacheMark {
     private static final String NAME = "cached" + DurableFile.TEMPORARY_SUFFIX;
 
     private final Disk disk;
-    private final Path path;
+    private final Path directory;
     private final boolean isNeeded;
     private boolean isSet;
 
     public CacheMark(Disk disk, Path directory, FrameWriter writer) {
         this.disk = disk;
-        this.path = directory.resolve(NAME);
+        this.directory = directory;
         this.isNeeded = writer.blockBytes() == 1 && writer.readBlockBytes() > 0;
     }
 
@@ -39,6 +40,7 @@ public final class CacheMark {
     /** Creates the mark if the log needs one. Call this before the first entry is written. */
     public void set() throws IOException {
         if (isNeeded && !isSet) {
+            Path path = directory.resolve(NAME);
             if (!disk.exists(path)) {
                 disk.create(path).close();
             }
@@ -49,8 +51,12 @@ public final class CacheMark {
     /** Deletes the mark. Call this when all writes are forced and no more will follow. */
     public void clear() throws IOException {
         if (isSet) {
-            disk.delete(path);
-            isSet = false;
+            try {
+                disk.delete(directory.resolve(NAME));
+                isSet = false;
+            } catch (NoHandleException shortage) {
+                // The mark may stay, as it does after a crash.
+            }
         }
     }
 }

@@ -19,7 +19,7 @@ public final class NextSegment {
     public static final String NAME = "next" + DurableFile.TEMPORARY_SUFFIX;
 
     private final Disk disk;
-    private final Path path;
+    private final Path directory;
     private final Background background;
     private final int writeUnitBytes;
     private final long end;
@@ -30,14 +30,14 @@ public final class NextSegment {
 
     public NextSegment(Disk disk, Path directory, Background background, LogStoreConfig config, int writeUnitBytes) {
         this.disk = disk;
-        this.path = directory.resolve(NAME);
+        this.directory = directory;
         this.background = background;
         this.writeUnitBytes = writeUnitBytes;
         this.end = ZeroFiller.initialEnd(config, writeUnitBytes);
     }
 
     Path path() {
-        return path;
+        return directory.resolve(NAME);
     }
 
     /** Starts to prepare the file, unless that is running or done. */
@@ -59,7 +59,7 @@ public final class NextSegment {
                 if (background.isClosed()) {
                     return;
                 }
-                file = disk.create(path);
+                file = disk.create(path());
             }
             fill();
             file.force();
@@ -82,7 +82,7 @@ public final class NextSegment {
     }
 
     private void fill() throws IOException {
-        try (DiskFile filled = ZeroFiller.openToFill(disk, path, writeUnitBytes)) {
+        try (DiskFile filled = ZeroFiller.openToFill(disk, path(), writeUnitBytes)) {
             for (long at = 0; at < end; at += ZeroFiller.PIECE_BYTES) {
                 synchronized (background.gate()) {
                     if (background.isClosed()) {
@@ -99,7 +99,7 @@ public final class NextSegment {
         try {
             file.close();
             if (!background.isClosed()) {
-                disk.delete(path);
+                disk.delete(path());
             }
         } catch (IOException e) {
             background.skipped();

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -52,9 +53,9 @@ public final class Recycler {
     private volatile boolean allowed = true;
 
     // Guarded by the gate.
-    private final ArrayDeque<Spare> spares = new ArrayDeque<>();
+    private final ArrayDeque<Spare> spares = new ArrayDeque<>(MAX_SPARES);
     /** Base indexes of the segments that are becoming spares. */
-    private final TreeSet<Long> underWay = new TreeSet<>();
+    private final Collection<Long> underWay = new ArrayList<>();
     /** Base indexes of trimmed segments whose sector checksums still exist. */
     private final TreeSet<Long> keptChecksums = new TreeSet<>();
 
@@ -88,7 +89,9 @@ public final class Recycler {
         this.config = config;
         this.background = background;
         this.writeUnitBytes = writeUnitBytes;
-        keptChecksums.addAll(StaleSectors.basesBefore(disk.list(directory), firstSegment));
+        if (firstSegment > 1) {
+            keptChecksums.addAll(StaleSectors.basesBefore(disk.list(directory), firstSegment));
+        }
     }
 
     /** Whether writes in this unit ({@link FrameWriter#blockBytes}) cover whole sectors. */

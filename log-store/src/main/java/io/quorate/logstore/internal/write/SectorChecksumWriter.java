@@ -32,12 +32,13 @@ public final class SectorChecksumWriter {
     /** The background is woken only for this many blocks, because it takes the processor from the writing thread. */
     private static final int BLOCKS_PER_WAKEUP = 4;
 
+    /** Holds the checksums of the first 32 KiB. */
+    private static final int SMALL_BLOCK_BYTES = 256;
     /** Placeholder until the first checksum. Most groups write little and need no block. */
     private static final ByteBuffer NONE = ByteBuffer.allocate(0);
 
     private final Disk disk;
-    private final Path path;
-    private final Path temporary;
+    private final Path directory;
     private final StoreIdentity identity;
     private final long baseIndex;
     private final long seed;
@@ -51,7 +52,7 @@ public final class SectorChecksumWriter {
     private int maxWaiting = MAX_WAITING;
 
     // Guarded by waiting, so that the writing thread need not wait for the gate. Lock order: gate, then waiting.
-    private final ArrayDeque<Block> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Block> waiting = new ArrayDeque<>(0);
     private boolean abandoned;
 
     // Guarded by the gate.
@@ -64,8 +65,7 @@ public final class SectorChecksumWriter {
 
     SectorChecksumWriter(Disk disk, Path directory, StoreIdentity identity, long baseIndex, Background background) {
         this.disk = disk;
-        this.path = directory.resolve(SectorChecksums.fileName(baseIndex));
-        this.temporary = DurableFile.temporaryOf(path);
+        this.directory = directory;
         this.identity = identity;
         this.baseIndex = baseIndex;
         this.seed = Hashes.seed(identity, baseIndex);
@@ -86,7 +86,7 @@ public final class SectorChecksumWriter {
             blocks.limit(at + SectorChecksums.SECTOR_BYTES).position(at);
             crc.reset();
             crc.update(blocks);
-            blockOfNext().putInt((int) crc.getValue());
+            blockWithRoomFor(1).putInt((int) crc.getValue());
             handOverIfFull();
             next += SectorChecksums.SECTOR_BYTES;
         }
@@ -102,10 +102,8 @@ public final class SectorChecksumWriter {
     /** Adds the known checksums of the next {@code count} sectors, from {@code checksums[first]} on. */
     void note(int[] checksums, int first, int count) {
         for (int done = 0; done < count; ) {
-            int step = Math.min(
-                    count - done,
-                    SectorChecksums.CHECKSUMS_PER_BLOCK - blockOfNext().position() / Integer.BYTES);
-            block.asIntBuffer().put(checksums, first + done, step);
+            int step = Math.min(count - done, SectorChecksums.CHECKSUMS_PER_BLOCK - block.position() / Integer.BYTES);
+            blockWithRoomFor(step).asIntBuffer().put(checksums, first + done, step);
             block.position(block.position() + step * Integer.BYTES);
             handOverIfFull();
             done += step;
@@ -113,11 +111,17 @@ public final class SectorChecksumWriter {
         next += (long) count * SectorChecksums.SECTOR_BYTES;
     }
 
-    private ByteBuffer blockOfNext() {
-        if (block.capacity() == 0) {
-            block = ByteBuffer.allocate(SectorChecksums.BLOCK_BYTES);
-        }
+    /** The first block grows on demand, so that a short log takes little memory. */
+    private ByteBuffer blockWithRoomFor(int checksums) {
+        int needed = block.position() + checksums * Integer.BYTES;
+        growBlock(needed > SMALL_BLOCK_BYTES || blockNumber > 1 ? SectorChecksums.BLOCK_BYTES : SMALL_BLOCK_BYTES);
         return block;
+    }
+
+    private void growBlock(int bytes) {
+        if (block.capacity() < bytes) {
+            block = ByteBuffer.allocate(bytes).put(block.array(), 0, block.position());
+        }
     }
 
     private void handOverIfFull() {
@@ -127,6 +131,7 @@ public final class SectorChecksumWriter {
     }
 
     private void handOver() {
+        growBlock(SectorChecksums.BLOCK_BYTES);
         SectorChecksums.seal(block, seed, blockNumber);
         if (submit(new Block(block.clear(), blockNumber * SectorChecksums.BLOCK_BYTES, Optional.empty()))) {
             background.run(this::drain);
@@ -226,12 +231,20 @@ public final class SectorChecksumWriter {
         return true;
     }
 
+    private Path path() {
+        return directory.resolve(SectorChecksums.fileName(baseIndex));
+    }
+
+    private Path temporary() {
+        return DurableFile.temporaryOf(path());
+    }
+
     private DiskFile openFile() throws IOException {
         if (file.isEmpty()) {
-            if (disk.exists(temporary)) {
-                disk.delete(temporary);
+            if (disk.exists(temporary())) {
+                disk.delete(temporary());
             }
-            file = Optional.of(disk.create(temporary));
+            file = Optional.of(disk.create(temporary()));
         }
         return file.get();
     }
@@ -244,7 +257,7 @@ public final class SectorChecksumWriter {
             } else {
                 file.get().close();
                 file = Optional.empty();
-                disk.rename(temporary, path);
+                disk.rename(temporary(), path());
             }
         }
     }
@@ -257,7 +270,7 @@ public final class SectorChecksumWriter {
             file = Optional.empty();
             unfinished.close();
             if (!background.isClosed()) {
-                disk.delete(temporary);
+                disk.delete(temporary());
             }
         }
     }

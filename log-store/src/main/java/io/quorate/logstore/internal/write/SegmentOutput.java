@@ -24,7 +24,9 @@ public final class SegmentOutput implements AutoCloseable {
     private final DiskFile file;
     private final boolean ownsFile;
     private final int blockBytes;
-    private final byte[] tail;
+    /** The bytes of the last, partial block. It grows on demand, because most idle logs hold only a few bytes. */
+    private byte[] tail = new byte[0];
+
     private Optional<SectorChecksumWriter> checksums;
 
     private SegmentOutput(DiskFile file, boolean ownsFile, int blockBytes, Optional<SectorChecksumWriter> checksums) {
@@ -32,7 +34,6 @@ public final class SegmentOutput implements AutoCloseable {
         this.ownsFile = ownsFile;
         this.blockBytes = blockBytes;
         this.checksums = checksums;
-        this.tail = new byte[blockBytes - 1];
     }
 
     /**
@@ -66,7 +67,16 @@ public final class SegmentOutput implements AutoCloseable {
      * @param known the bytes of the last block up to {@code end}; the rest of the array is ignored
      */
     public void resume(byte[] known, long end) {
-        System.arraycopy(known, 0, tail, 0, (int) (end - blockStart(end)));
+        System.arraycopy(known, 0, tailFor(end), 0, (int) (end - blockStart(end)));
+    }
+
+    /** Returns {@link #tail} with room for the last block up to {@code end}. Its contents may be lost. */
+    private byte[] tailFor(long end) {
+        int bytes = (int) (end - blockStart(end));
+        if (tail.length < bytes) {
+            tail = new byte[Math.min(blockBytes, Math.max(bytes, 2 * tail.length))];
+        }
+        return tail;
     }
 
     public long blockStart(long position) {
@@ -104,7 +114,7 @@ public final class SegmentOutput implements AutoCloseable {
     void write(ByteBuffer blocks, long position, long end) throws IOException {
         int last = (int) (blockStart(end) - position);
         if (last < blocks.limit()) {
-            blocks.get(last, tail, 0, (int) (end - blockStart(end)));
+            blocks.get(last, tailFor(end), 0, (int) (end - blockStart(end)));
         }
         checksums.ifPresent(collector -> collector.note(blocks, position, end));
         file.write(blocks, position);
