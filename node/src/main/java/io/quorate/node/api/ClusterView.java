@@ -156,6 +156,37 @@ public record ClusterView(
     public record ClockView(
             long nowMillis, long aheadMillis, long undecidedMillis, long leapMillis, long doubtedMillis) {}
 
+    /**
+     * The ports of the reporting node.
+     *
+     * @param beyondLoopback whether any port listens on an address that other machines may reach
+     * @param tlsMode "off", "accept", "prefer" or "require"
+     * @param tlsProvider the implementation of TLS; empty without TLS
+     * @param certificateExpiresMillis in ms since 1970; empty without TLS
+     * @param tlsTrouble why changed TLS files were not loaded; empty if they were
+     */
+    public record PortsView(
+            boolean beyondLoopback,
+            String tlsMode,
+            String tlsProvider,
+            OptionalLong certificateExpiresMillis,
+            int plainConnections,
+            int tlsConnections,
+            long failedHandshakes,
+            long refusedConnections,
+            String tlsTrouble) {
+        public static final PortsView PLAIN_ON_LOOPBACK =
+                new PortsView(false, "off", "", OptionalLong.empty(), 0, 0, 0, 0, "");
+
+        public boolean hasTls() {
+            return !tlsMode.equals("off");
+        }
+
+        public boolean exposedWithoutTls() {
+            return beyondLoopback && !tlsMode.equals("require");
+        }
+    }
+
     public enum SpaceLevel {
         PLENTY,
         /** Free space is below the low watermark. */

@@ -53,7 +53,10 @@ public record Refusal(Reason reason, String message, Map<String, String> metadat
         GROUP_CONFLICT,
         REBALANCING,
         LIMIT_REACHED,
-        FORBIDDEN
+        FORBIDDEN,
+        UNAUTHENTICATED,
+        PERMISSION_DENIED,
+        QUOTA_EXCEEDED
     }
 
     public Refusal {

@@ -17,7 +17,9 @@ public enum Feature {
     RECORD_BATCH_2(1),
 
     /** The registry has the internal topic of the coordinators of consumer groups. */
-    CONSUMER_GROUPS(1);
+    CONSUMER_GROUPS(1),
+    /** The registry has users, tokens, rights, quotas and the audit log. */
+    SECURITY(1);
 
     /** The highest level that this release knows. A release that reports no level knows level 0. */
     public static final int HIGHEST_LEVEL =

@@ -224,10 +224,11 @@ public final class ErrorMapping {
                 Status.Code.NOT_FOUND;
             case TOPIC_EXISTS -> Status.Code.ALREADY_EXISTS;
             case INVALID_ARGUMENT, RECORD_TOO_LARGE, CORRUPT_BATCH -> Status.Code.INVALID_ARGUMENT;
-            case OVERLOADED, DISK_FULL, LIMIT_REACHED -> Status.Code.RESOURCE_EXHAUSTED;
+            case OVERLOADED, DISK_FULL, LIMIT_REACHED, QUOTA_EXCEEDED -> Status.Code.RESOURCE_EXHAUSTED;
             case TRIMMED, BEYOND_TAIL -> Status.Code.OUT_OF_RANGE;
             case CORRUPT_REPLICA -> Status.Code.DATA_LOSS;
-            case FORBIDDEN -> Status.Code.PERMISSION_DENIED;
+            case UNAUTHENTICATED -> Status.Code.UNAUTHENTICATED;
+            case FORBIDDEN, PERMISSION_DENIED -> Status.Code.PERMISSION_DENIED;
             case INTERNAL -> Status.Code.INTERNAL;
         };
     }

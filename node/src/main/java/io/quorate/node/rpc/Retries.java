@@ -24,6 +24,7 @@ public final class Retries {
                     REPLICA_FAILED,
                     CORRUPT_REPLICA,
                     OVERLOADED,
+                    QUOTA_EXCEEDED,
                     DISK_FULL -> true;
             default -> refusal.retryAfterMillis() >= 0;
         };
