@@ -226,6 +226,9 @@ final class PartitionAppends {
         if (isRecovering(generation)) {
             return Optional.of(PartitionRefusals.recovering(name));
         }
+        if (time.isBeingChecked()) {
+            return Optional.of(PartitionRefusals.checkingClock(name));
+        }
         if (sizeBytes > maxBatchBytes && !isInLog(batch, triedSince)) {
             return Optional.of(PartitionRefusals.tooLarge(name, sizeBytes, maxBatchBytes));
         }

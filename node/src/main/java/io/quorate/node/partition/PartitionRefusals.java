@@ -128,6 +128,14 @@ public final class PartitionRefusals {
                 .retryAfter(RECOVERING_RETRY_MILLIS);
     }
 
+    static Refusal checkingClock(GroupName group) {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "the leader of " + group.label()
+                                + " has just started, and is comparing its clock with the other nodes")
+                .retryAfter(RECOVERING_RETRY_MILLIS);
+    }
+
     public static Refusal opening(GroupName group) {
         return Refusal.of(Reason.NO_LEADER, "the replica of " + group.label() + " on this node is being opened")
                 .retryAfter(RECOVERING_RETRY_MILLIS);

@@ -132,6 +132,31 @@ class WrongClocksTest {
         assertTrue(lowWatermark() > 0);
     }
 
+    @Test
+    @DisplayName("stamp no record on a node that has just started, while the deciding clock may still be heard")
+    void leadsBeforeItHearsClocks() {
+        cluster.create("single", 1, 1, 0).value();
+        TopicPartition single = new TopicPartition("single", 0, 0);
+        VirtualNode wrong = cluster.leader(single);
+        cluster.append(single, batch(77, 0, 0, "first"));
+        cluster.run(10_000);
+        wrong.kill();
+        wrong.setClockAhead(-YEAR);
+        cluster.all().stream()
+                .filter(other -> other != wrong)
+                .findFirst()
+                .orElseThrow()
+                .kill();
+        wrong.start();
+
+        VirtualCluster.Append early =
+                VirtualCluster.send(VirtualCluster.target(cluster.leader(single), single), batch(77, 0, 1, "second"));
+        cluster.run(3_000);
+
+        assertTrue(early.refusal.message().contains("comparing its clock"), early.refusal::message);
+        assertEquals(1, cluster.append(single, batch(77, 0, 1, "second")).baseOffset);
+    }
+
     private List<EventKind> clockEvents(VirtualNode node) {
         List<EventKind> kinds = new ArrayList<>();
         node.api().events(new EventQuery("", OptionalInt.empty(), 0, 0, 1_000, true), answer -> {
