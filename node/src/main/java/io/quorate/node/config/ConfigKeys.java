@@ -7,11 +7,13 @@ import static io.quorate.node.config.ConfigKey.withDefault;
 import static io.quorate.node.config.ValueType.bool;
 import static io.quorate.node.config.ValueType.bytes;
 import static io.quorate.node.config.ValueType.directory;
+import static io.quorate.node.config.ValueType.file;
 import static io.quorate.node.config.ValueType.hostPort;
 import static io.quorate.node.config.ValueType.integer;
 import static io.quorate.node.config.ValueType.millis;
 import static io.quorate.node.config.ValueType.name;
 import static io.quorate.node.config.ValueType.nodes;
+import static io.quorate.node.config.ValueType.oneOf;
 
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.NodeSettings;
@@ -241,6 +243,26 @@ public final class ConfigKeys {
             "Where this node serves `/metrics` for Prometheus, over plain HTTP and without a password."
                     + " Default: nowhere.");
 
+    static final ConfigKey<TlsMode> TLS_MODE = derived(
+            "tls.mode",
+            oneOf(List.of(TlsMode.values())),
+            "Which connections use [TLS](tls.md). `accept` and `prefer` also take plain text, for a rolling change."
+                    + " Default: `require` if a file of this section is set, otherwise `off`.");
+    static final ConfigKey<Path> TLS_CERT_FILE = derived(
+            "tls.cert_file",
+            file(),
+            "This node's certificate and any intermediate ones, as PEM."
+                    + " The three files are read again when they change.");
+    static final ConfigKey<Path> TLS_KEY_FILE =
+            derived("tls.key_file", file(), "This node's private key, as PEM: EC or RSA, not encrypted.");
+    static final ConfigKey<Path> TLS_CA_FILE =
+            derived("tls.ca_file", file(), "The authorities that issue the certificates of nodes and users, as PEM.");
+    static final ConfigKey<Path> ADMIN_FILE = derived(
+            "auth.admin_file",
+            file(),
+            "The password of the first administrator. A cluster that is founded with it needs"
+                    + " logins from its first moment. It needs TLS." + " Default: none.");
+
     static final ConfigKey<Boolean> FAULT_INJECTION = withDefault(
             "unsafe.fault_injection",
             bool(),
@@ -288,6 +310,11 @@ public final class ConfigKeys {
             HTTP_ALLOWED_ORIGINS,
             HTTP_MAX_CONNECTIONS,
             METRICS_LISTEN,
+            TLS_MODE,
+            TLS_CERT_FILE,
+            TLS_KEY_FILE,
+            TLS_CA_FILE,
+            ADMIN_FILE,
             FAULT_INJECTION);
 
     private ConfigKeys() {}

@@ -27,6 +27,8 @@ import java.util.TreeMap;
  * @param metricsListen  the address on which the node serves metrics; empty if metrics are off
  * @param faultInjection whether the peer port offers the fault service
  * @param http           empty if HTTP is off
+ * @param tls            empty if TLS is off
+ * @param adminFile      the file with the password of the first administrator
  */
 public record NodeConfig(
         NodeSettings settings,
@@ -36,7 +38,9 @@ public record NodeConfig(
         long maxUnreadBytes,
         Optional<HostPort> metricsListen,
         boolean faultInjection,
-        Optional<HttpConfig> http) {
+        Optional<HttpConfig> http,
+        Optional<TlsConfig> tls,
+        Optional<Path> adminFile) {
 
     /**
      * Derives the missing defaults, and checks the rules that involve several keys.
@@ -47,6 +51,7 @@ public record NodeConfig(
         List<String> problems = missing(config);
         if (problems.isEmpty()) {
             checkAgreement(config, problems);
+            TlsConfig.check(config, problems);
         }
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
@@ -62,7 +67,9 @@ public record NodeConfig(
                 config.get(ConfigKeys.MAX_UNREAD_BYTES),
                 config.find(ConfigKeys.METRICS_LISTEN),
                 config.get(ConfigKeys.FAULT_INJECTION),
-                HttpConfig.of(config, ownPeerAddress));
+                HttpConfig.of(config, ownPeerAddress),
+                TlsConfig.of(config),
+                config.find(ConfigKeys.ADMIN_FILE));
     }
 
     public String clusterId() {

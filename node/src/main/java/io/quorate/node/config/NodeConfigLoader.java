@@ -90,6 +90,11 @@ public final class NodeConfigLoader {
             problems.add("unknown key " + quoted(name) + " (" + origin + ")" + Suggestion.of(name, keys.keySet()));
             return;
         }
+        if (text.contains("-----BEGIN")) {
+            // The text may be a private key, so the message leaves it out.
+            problems.add(name + " (" + origin + "): expected the path of a file, not its content");
+            return;
+        }
         try {
             settings.put(name, setting(key, text, origin));
         } catch (IllegalArgumentException e) {

@@ -6,12 +6,14 @@ import io.quorate.raft.log.NodeId;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Parses and formats one kind of value, and knows its range. Parsing has no side effects. Any invalid text causes an
@@ -181,16 +183,47 @@ interface ValueType<T> {
     }
 
     static ValueType<Path> directory() {
+        return path("a directory");
+    }
+
+    static ValueType<Path> file() {
+        return path("a file");
+    }
+
+    /** One of the constants, by its {@code toString} in any case. */
+    static <T extends Enum<T>> ValueType<T> oneOf(List<T> choices) {
+        return new ValueType<>() {
+            @Override
+            public T parse(String text) {
+                return choices.stream()
+                        .filter(choice -> format(choice).equalsIgnoreCase(text))
+                        .findFirst()
+                        .orElseThrow(() -> new IllegalArgumentException("expected one of " + range()));
+            }
+
+            @Override
+            public String format(T value) {
+                return value.toString();
+            }
+
+            @Override
+            public String range() {
+                return choices.stream().map(this::format).collect(Collectors.joining(", "));
+            }
+        };
+    }
+
+    private static ValueType<Path> path(String kind) {
         return new ValueType<>() {
             @Override
             public Path parse(String text) {
                 if (text.isBlank()) {
-                    throw new IllegalArgumentException("expected a directory");
+                    throw new IllegalArgumentException("expected " + kind);
                 }
                 try {
                     return Path.of(text);
                 } catch (InvalidPathException e) {
-                    throw new IllegalArgumentException("expected a directory: " + e.getReason(), e);
+                    throw new IllegalArgumentException("expected " + kind + ": " + e.getReason(), e);
                 }
             }
 

@@ -4,6 +4,7 @@ package io.quorate.node.server;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.config.HostPort;
 import io.quorate.node.config.NodeConfig;
+import io.quorate.node.config.TlsConfig;
 import io.quorate.node.http.HttpOptions;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -25,6 +26,8 @@ import java.util.function.Consumer;
  * @param onFatal is called once, on its own thread, after a fatal error has stopped the server; the process should then
  *     exit with an error
  * @param http the options of the HTTP port; empty if HTTP is off
+ * @param tls empty if TLS is off
+ * @param adminFile the file with the password of the first administrator
  */
 public record ServerOptions(
         NodeSettings settings,
@@ -35,7 +38,9 @@ public record ServerOptions(
         boolean faultInjection,
         long maxUnreadBytes,
         Consumer<Throwable> onFatal,
-        Optional<HttpOptions> http) {
+        Optional<HttpOptions> http,
+        Optional<TlsConfig> tls,
+        Optional<Path> adminFile) {
     static {
         // Java caches failed name lookups for 10 s and successful ones for 30 s. That is too long, because nodes start
         // in any order and may come back at other addresses. This must run before the process looks up any name.
@@ -53,7 +58,7 @@ public record ServerOptions(
         Objects.requireNonNull(http, "http");
     }
 
-    /** Uses the default limit for unread responses, and serves no HTTP. */
+    /** Uses the default limit for unread responses, and has neither HTTP nor TLS. */
     public ServerOptions(
             NodeSettings settings,
             Path dataDirectory,
@@ -71,6 +76,8 @@ public record ServerOptions(
                 faultInjection,
                 NodeSettings.DEFAULT_MAX_UNREAD_BYTES,
                 onFatal,
+                Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -90,11 +97,27 @@ public record ServerOptions(
                                 resolve(http.listen()),
                                 http.allowedHosts(),
                                 http.allowedOrigins(),
-                                http.maxConnections())));
+                                http.maxConnections())),
+                config.tls(),
+                config.adminFile());
     }
 
     /** Returns a copy that also serves HTTP. */
     public ServerOptions withHttp(HttpOptions options) {
+        return with(Optional.of(options), tls, adminFile);
+    }
+
+    /** Returns a copy that uses TLS. */
+    public ServerOptions withTls(TlsConfig config) {
+        return with(http, Optional.of(config), adminFile);
+    }
+
+    /** Returns a copy that creates the first administrator from the file. */
+    public ServerOptions withAdminFile(Path file) {
+        return with(http, tls, Optional.of(file));
+    }
+
+    private ServerOptions with(Optional<HttpOptions> http, Optional<TlsConfig> tls, Optional<Path> adminFile) {
         return new ServerOptions(
                 settings,
                 dataDirectory,
@@ -104,7 +127,9 @@ public record ServerOptions(
                 faultInjection,
                 maxUnreadBytes,
                 onFatal,
-                Optional.of(options));
+                http,
+                tls,
+                adminFile);
     }
 
     /** Returns a copy that listens on any free ports of the same hosts. The advertised addresses stay. */
@@ -118,7 +143,9 @@ public record ServerOptions(
                 faultInjection,
                 maxUnreadBytes,
                 onFatal,
-                http.map(options -> options.withListen(anyPort(options.listen()))));
+                http.map(options -> options.withListen(anyPort(options.listen()))),
+                tls,
+                adminFile);
     }
 
     private static InetSocketAddress anyPort(InetSocketAddress address) {

@@ -29,9 +29,9 @@ class ConfigurationPageTest {
     }
 
     @Test
-    @DisplayName("lists at most 40 keys")
+    @DisplayName("lists at most 48 keys")
     void fewKeys() {
-        assertTrue(ConfigKeys.all().size() <= 40);
+        assertTrue(ConfigKeys.all().size() <= 48);
     }
 
     private String row(ConfigKey<?> key) {

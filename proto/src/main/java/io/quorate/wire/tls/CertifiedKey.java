@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.wire.tls;
+
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.Key;
+import java.security.NoSuchAlgorithmException;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.ECKey;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import javax.net.ssl.X509ExtendedKeyManager;
+
+/**
+ * A private key with its certificate.
+ *
+ * @param key the private key
+ * @param chain the key's certificate, then its issuer, and so on; the root may be left out
+ */
+public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
+    /** Copies the chain. */
+    public CertifiedKey {
+        chain = List.copyOf(chain);
+    }
+
+    /**
+     * Reads two PEM files, which may be the same one. The certificates may come in any order.
+     *
+     * @throws TlsFileException if a file is unusable, or the key fits none of the certificates
+     */
+    public static CertifiedKey read(Path certificateFile, Path keyFile) {
+        Set<X509Certificate> left = new LinkedHashSet<>(Pem.certificates(certificateFile));
+        PrivateKey key = Pem.privateKey(keyFile);
+        byte[] proof;
+        try {
+            proof = sign(key, new byte[0]);
+        } catch (GeneralSecurityException unusable) {
+            throw new TlsFileException(
+                    keyFile, "holds a key that Java cannot sign with; use P-256, P-384 or RSA", unusable);
+        }
+        Optional<X509Certificate> next = left.stream()
+                .filter(certificate -> verifies(certificate, proof))
+                .findFirst();
+        if (next.isEmpty()) {
+            throw new TlsFileException(
+                    keyFile,
+                    "is not the key of the certificate in " + certificateFile
+                            + "; use the two files that were made together");
+        }
+        List<X509Certificate> chain = new ArrayList<>();
+        while (next.isPresent()) {
+            X509Certificate last = next.get();
+            chain.add(last);
+            left.remove(last);
+            next = left.stream()
+                    .filter(issuer -> issuer.getSubjectX500Principal().equals(last.getIssuerX500Principal()))
+                    .findFirst();
+        }
+        return new CertifiedKey(key, chain);
+    }
+
+    /** Writes two PEM files. Only the owner may read the key. */
+    public void write(Path certificateFile, Path keyFile) {
+        Pem.write(keyFile, key);
+        Pem.write(certificateFile, chain);
+    }
+
+    /** The key's own certificate. */
+    public X509Certificate certificate() {
+        return chain.get(0);
+    }
+
+    /** Shows this certificate in every handshake, even if the other side asks for other authorities. */
+    public X509ExtendedKeyManager keyManager() {
+        return new SingleKey(this);
+    }
+
+    /** Leaves out the key. */
+    @Override
+    public String toString() {
+        return certificate().getSubjectX500Principal().getName();
+    }
+
+    static byte[] sign(PrivateKey key, byte[] message) throws GeneralSecurityException {
+        Signature signature = signatureFor(key);
+        signature.initSign(key);
+        signature.update(message);
+        return signature.sign();
+    }
+
+    private static boolean verifies(X509Certificate certificate, byte[] proof) {
+        try {
+            Signature signature = signatureFor(certificate.getPublicKey());
+            signature.initVerify(certificate.getPublicKey());
+            return signature.verify(proof);
+        } catch (GeneralSecurityException otherKindOfKey) {
+            return false;
+        }
+    }
+
+    private static Signature signatureFor(Key key) throws NoSuchAlgorithmException {
+        return Signature.getInstance(key instanceof ECKey ? "SHA256withECDSA" : "SHA256withRSA");
+    }
+}

@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.wire.tls;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.ByteArrayOutputStream;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Arrays;
+import java.util.Locale;
+
+/** Encodes the few ASN.1 values that certificates and keys need (X.690). A value is a tag, a length and content. */
+final class Der {
+    static final int SEQUENCE = 0x30;
+
+    /** Added to the number of a field that holds other values. */
+    static final int NESTED_FIELD = 0xa0;
+
+    /** Added to the number of a field that holds bytes. */
+    static final int PLAIN_FIELD = 0x80;
+
+    private static final int LONG_LENGTH = 0x80;
+
+    private Der() {}
+
+    static byte[] value(int tag, byte[]... parts) {
+        int length = Arrays.stream(parts).mapToInt(part -> part.length).sum();
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        out.write(tag);
+        if (length >= LONG_LENGTH) {
+            int digits = Integer.BYTES - Integer.numberOfLeadingZeros(length) / 8;
+            out.write(LONG_LENGTH + digits);
+            for (int digit = digits - 1; digit > 0; digit--) {
+                out.write(length >>> (8 * digit));
+            }
+        }
+        out.write(length);
+        Arrays.stream(parts).forEach(out::writeBytes);
+        return out.toByteArray();
+    }
+
+    static byte[] sequence(byte[]... parts) {
+        return value(SEQUENCE, parts);
+    }
+
+    static byte[] yes() {
+        return value(0x01, new byte[] {-1});
+    }
+
+    static byte[] integer(BigInteger number) {
+        return value(0x02, number.toByteArray());
+    }
+
+    static byte[] bits(int unusedBits, byte... bytes) {
+        return value(0x03, new byte[] {(byte) unusedBits}, bytes);
+    }
+
+    static byte[] octets(byte[] bytes) {
+        return value(0x04, bytes);
+    }
+
+    static byte[] nothing() {
+        return value(0x05);
+    }
+
+    static byte[] objectId(int first, int second, int... rest) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        out.write(40 * first + second);
+        for (int arc : rest) {
+            for (int shift = 28; shift > 0; shift -= 7) {
+                if (arc >>> shift != 0) {
+                    out.write(0x80 | (arc >>> shift));
+                }
+            }
+            out.write(arc & 0x7f);
+        }
+        return value(0x06, out.toByteArray());
+    }
+
+    /** Years before 2050 have two digits (RFC 5280, 4.1.2.5). */
+    static byte[] time(Instant instant) {
+        OffsetDateTime time = instant.atOffset(ZoneOffset.UTC);
+        String text =
+                DateTimeFormatter.ofPattern("uuuuMMddHHmmss'Z'", Locale.ROOT).format(time);
+        return time.getYear() < 2050
+                ? value(0x17, text.substring(2).getBytes(US_ASCII))
+                : value(0x18, text.getBytes(US_ASCII));
+    }
+
+    /**
+     * Returns the content of the first of the values that has the tag.
+     *
+     * @throws IllegalArgumentException if there is none, or a value is cut off
+     */
+    static byte[] find(int tag, byte[] values) {
+        ByteBuffer in = ByteBuffer.wrap(values);
+        while (in.remaining() >= 2) {
+            int found = in.get() & 0xff;
+            int length = in.get() & 0xff;
+            if (length >= LONG_LENGTH) {
+                length = new BigInteger(1, take(in, length - LONG_LENGTH)).intValue();
+            }
+            byte[] content = take(in, length);
+            if (found == tag) {
+                return content;
+            }
+        }
+        throw new IllegalArgumentException("no value has the tag " + tag);
+    }
+
+    private static byte[] take(ByteBuffer in, int length) {
+        if (length < 0 || length > in.remaining()) {
+            throw new IllegalArgumentException("a value is cut off");
+        }
+        byte[] bytes = new byte[length];
+        in.get(bytes);
+        return bytes;
+    }
+}
