@@ -17,6 +17,7 @@ import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.Payload;
 import io.quorate.raft.log.SnapshotId;
 import io.quorate.raft.message.AppendAccepted;
 import io.quorate.raft.message.AppendRejected;
@@ -42,13 +43,16 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
- * Converts Raft messages and node status to and from {@code quorate.internal.v1}. Payloads are shared, not copied.
+ * Converts Raft messages and node status to and from {@code quorate.internal.v1}. Large payloads are not copied.
  *
  * <p>Decoding checks all input, so that a faulty peer cannot break an invariant of Raft. Ids must be in range and
  * entries contiguous. Their terms must not fall or exceed the sender's term. Other input causes a
  * {@link MalformedMessageException}.
  */
 public final class PeerCodec {
+    /** The entries of an append may keep a frame alive that is this many times their size. */
+    private static final int MAX_SHARED_FACTOR = 4;
+
     private PeerCodec() {}
 
     /** Thrown for a message that is invalid, or that only a newer release understands. */
@@ -370,7 +374,30 @@ public final class PeerCodec {
             last = decoded.id();
             nextOffset = decoded.nextOffset();
         }
+        copyIfSmallPartOfFrame(entries);
         return new AppendRequest(term, previous, entries, notNegative("commit_index", frame.getCommitIndex()));
+    }
+
+    /**
+     * A shared payload keeps its whole frame alive, but the memory limits count only the payload. So the last entry of a
+     * quiet group must not share a frame that is mostly filled by other groups.
+     */
+    private static void copyIfSmallPartOfFrame(List<LogEntry> entries) {
+        long ownBytes = 0;
+        int frameBytes = 0;
+        for (LogEntry entry : entries) {
+            ownBytes += entry.sizeBytes();
+            frameBytes = Math.max(frameBytes, entry.payload().array().length);
+        }
+        if (ownBytes * MAX_SHARED_FACTOR < frameBytes) {
+            entries.replaceAll(entry -> new LogEntry(
+                    entry.id(),
+                    entry.type(),
+                    entry.baseOffset(),
+                    entry.recordCount(),
+                    entry.timestampMillis(),
+                    Payload.wrap(entry.payload().toByteArray())));
+        }
     }
 
     static Entry.Builder encode(LogEntry entry) {

@@ -193,6 +193,23 @@ class PeerCodecTest {
                 decoded.entries().get(1).payload().array());
     }
 
+    @Test
+    @DisplayName("does not keep the entries of other groups in its frame alive")
+    void smallPayloadIsCopied() throws Exception {
+        PeerFrame.Builder frame = PeerFrame.newBuilder();
+        for (int bytes : new int[] {100, 100_000}) {
+            LogEntry entry = new LogEntry(new EntryId(1, 1), EntryType.RECORDS, 0, 1, 0, Payload.wrap(new byte[bytes]));
+            frame.addMessages(PeerCodec.encode(bytes, new AppendRequest(1, EntryId.NONE, List.of(entry), 0)));
+        }
+        AliasingMarshaller<PeerFrame> marshaller = new AliasingMarshaller<>(PeerFrame.getDefaultInstance());
+
+        PeerFrame received = marshaller.parse(marshaller.stream(frame.build()));
+        AppendRequest small =
+                (AppendRequest) PeerCodec.decode(received.getMessages(0)).message();
+
+        assertEquals(100, small.entries().get(0).payload().array().length);
+    }
+
     static Stream<Arguments> malformed() {
         return Stream.of(
                 malformed("no message", frame -> {}),
