@@ -36,6 +36,11 @@ abstract sealed class Campaign implements MemberRole permits PreCandidate, Candi
     abstract void onTimeout();
 
     @Override
+    public final boolean timesOutNextTick() {
+        return timer.expiresNextTick();
+    }
+
+    @Override
     public final void onTick() {
         if (core.mayCampaign() && timer.expiresOnTick()) {
             onTimeout();
@@ -60,8 +65,12 @@ abstract sealed class Campaign implements MemberRole permits PreCandidate, Candi
     public final void onPreVoteRequest(NodeId from, PreVoteRequest request) {
         if (core.voting().answerPreVote(from, request, Optional.empty())) {
             timer.backOff();
+            onRivalSupported(from, request);
         }
     }
+
+    /** This member has granted a pre-vote to another one. */
+    void onRivalSupported(NodeId rival, PreVoteRequest request) {}
 
     // ------------------------------------------------------------------------------- messages of the term's leader
 

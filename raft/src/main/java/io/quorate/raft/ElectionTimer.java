@@ -124,4 +124,8 @@ final class ElectionTimer {
         remainingTicks--;
         return remainingTicks <= 0;
     }
+
+    boolean expiresNextTick() {
+        return remainingTicks <= 1;
+    }
 }

@@ -69,6 +69,11 @@ final class Follower implements MemberRole {
     }
 
     @Override
+    public boolean timesOutNextTick() {
+        return timer.expiresNextTick();
+    }
+
+    @Override
     public void onTick() {
         ticksSinceLeader++;
         refuse(reads.tick(), ReadOutcome.Reason.NO_ANSWER, leader);

@@ -28,7 +28,7 @@ final class FollowerProgress {
     private final NodeId follower;
     private final RaftConfig config;
     /** Appends that are not acknowledged yet, in the order in which they were sent. */
-    private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>();
+    private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>(1);
     /** Their size, in bytes ({@link io.quorate.raft.log.LogEntry#sizeBytes}). */
     private long inFlightBytes;
     /** Whether the state is REPLICATE. */
@@ -51,6 +51,10 @@ final class FollowerProgress {
     private long nextIndex;
     /** Ticks since anything of this term was heard from the follower. */
     private int silentTicks;
+    /** Whether the follower has not answered since the election, a broken connection or a long silence. */
+    private boolean absent = true;
+    /** For how long an absent follower was silent before {@link #silentTicks} began to count. */
+    private long earlierSilentTicks;
     /** Ticks since {@link #matchIndex} rose, or since the first append in flight was sent. */
     private int stalledTicks;
     /** The first entry of the {@link EntryLoad} that is under way, or {@link #NONE}. */
@@ -154,7 +158,7 @@ final class FollowerProgress {
      * @return whether {@link #matchIndex} has risen
      */
     boolean accepted(long index, long firstIndex) {
-        silentTicks = 0;
+        heard();
         boolean rose = index > matchIndex;
         if (rose) {
             matchIndex = index;
@@ -197,11 +201,35 @@ final class FollowerProgress {
 
     void heard() {
         silentTicks = 0;
+        absent = false;
+        earlierSilentTicks = 0;
+    }
+
+    /** The leader was quiescent and asked nothing, so the follower gets a whole election timeout to answer. */
+    void leaderWoken() {
+        rested(silentTicks);
+        silentTicks = 0;
+    }
+
+    /** The leader has not counted these ticks. */
+    void rested(int ticks) {
+        if (absent) {
+            earlierSilentTicks += ticks;
+        }
+    }
+
+    void disconnected() {
+        absent = true;
+    }
+
+    boolean isAbsent() {
+        return absent;
     }
 
     /** Nothing was heard from the follower for at least this many ticks, some of which were not counted here. */
     void silent(int ticks) {
         silentTicks = Math.max(silentTicks, ticks);
+        absent |= silentTicks >= config.electionTimeoutTicks();
     }
 
     /** Whether the follower has the log up to {@code lastIndex} and nothing is on its way to it. */
@@ -213,7 +241,7 @@ final class FollowerProgress {
      * The follower answers a heartbeat. If it left after the probe, the probe may be lost, so another one may be sent.
      */
     void heartbeatAnswered(long round) {
-        silentTicks = 0;
+        heard();
         answeredRound = Math.max(answeredRound, round);
         snapshot.ifPresent(sender -> sender.heartbeatAnswered(round));
         if (round > probeRound) {
@@ -247,7 +275,7 @@ final class FollowerProgress {
     }
 
     void onTick() {
-        silentTicks++;
+        silent(silentTicks + 1);
         stalledTicks++;
     }
 
@@ -287,7 +315,7 @@ final class FollowerProgress {
                 nextIndex,
                 inFlight.size(),
                 inFlightBytes,
-                silentTicks,
+                (int) Math.min(Integer.MAX_VALUE, earlierSilentTicks + silentTicks),
                 Math.max(matchIndex, receivedIndex),
                 tellsReceived);
     }

@@ -20,7 +20,7 @@ final class ForwardedReads {
     private final Prng prng;
     private final int patienceTicks;
     /** Unanswered questions, oldest first. */
-    private final ArrayDeque<Question> asked = new ArrayDeque<>();
+    private final ArrayDeque<Question> asked = new ArrayDeque<>(0);
     /** Request ids of reads that wait for the next question. */
     private List<Long> collecting = new ArrayList<>();
     /** Empty before the first question. */

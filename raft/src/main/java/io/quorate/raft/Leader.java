@@ -53,6 +53,8 @@ final class Leader implements MemberRole {
     private Optional<LeadershipTransfer> transfer = Optional.empty();
 
     private int ticksSinceHeartbeat;
+    /** The end of the log when a heartbeat was last due. */
+    private long lastIndexAtHeartbeat;
     /** Number of the latest round of heartbeats; 0 before the first. */
     private long heartbeatRound;
     /** See {@link RaftCore#ticksWithoutCommit}. */
@@ -154,11 +156,38 @@ final class Leader implements MemberRole {
             return;
         }
         quiescence.onTick(isIdle());
+        if (core.isCrowded()) {
+            quiescence.shortenWaitTo(core.config().heartbeatTicks());
+        }
         quiesceWithAll();
         ticksSinceHeartbeat++;
         if (!core.isQuiescent() && ticksSinceHeartbeat >= core.config().heartbeatTicks()) {
-            sendHeartbeats();
+            if (appendsReplaceHeartbeat()) {
+                ticksSinceHeartbeat = 0;
+            } else {
+                sendHeartbeats();
+            }
+            lastIndexAtHeartbeat = log.lastIndex();
         }
+    }
+
+    /**
+     * Whether leader and followers have heard each other since a heartbeat was last due, and nothing else needs a round.
+     * The followers may then hear nothing for two intervals, which must stay well below their timeout.
+     */
+    private boolean appendsReplaceHeartbeat() {
+        RaftConfig config = core.config();
+        return core.isCrowded()
+                && !config.usesLeases()
+                && 4 * config.heartbeatTicks() <= config.electionTimeoutTicks()
+                && reads.isEmpty()
+                && transfer.isEmpty()
+                && replication.haveAcknowledgedAfter(lastIndexAtHeartbeat);
+    }
+
+    @Override
+    public boolean timesOutNextTick() {
+        return false;
     }
 
     private boolean isInContact(NodeId voter, int timeoutTicks) {
@@ -242,11 +271,36 @@ final class Leader implements MemberRole {
                 && transfer.isEmpty()
                 && !change.isUnderWay()
                 && reads.isEmpty()
-                && replication.isIdle();
+                && replication.isIdle()
+                && (!missesFollowers() || core.membership().hasQuorum(this::isExpected));
+    }
+
+    /** Whether this member must agree before the group quiesces. */
+    private boolean isExpected(NodeId member) {
+        return member.equals(core.self()) || !replication.isExcused(replication.progressOf(member));
+    }
+
+    private List<NodeId> expectedFollowers() {
+        return missesFollowers()
+                ? core.peers().stream().filter(this::isExpected).toList()
+                : core.peers();
+    }
+
+    boolean missesFollowers() {
+        for (FollowerProgress follower : followers) {
+            if (follower.isAbsent()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    void rested(int ticks) {
+        followers.forEach(follower -> follower.rested(ticks));
     }
 
     private void quiesceWithAll() {
-        if (quiescence.haveQuiesced(core.peers()) && isIdle()) {
+        if (quiescence.shouldQuiesce() && quiescence.haveQuiesced(expectedFollowers()) && isIdle()) {
             // A quiescent leader does not count time, so it could not tell when its lease ends.
             lease.lapse();
             core.quiesce();
@@ -255,17 +309,17 @@ final class Leader implements MemberRole {
 
     @Override
     public boolean reliesOn(NodeId peer) {
-        return true;
+        return !core.isCrowded() || !core.membership().hasQuorum(voter -> !voter.equals(peer) && isExpected(voter));
     }
 
     /**
-     * While this member was quiescent, its driver watched the followers' nodes and found them alive. Heartbeats wake
-     * the followers with the next tick.
+     * While this member was quiescent, its driver watched the followers' nodes. Heartbeats or appends wake the
+     * followers with the next tick.
      */
     @Override
     public void onWoken(Optional<NodeId> by) {
         quiescence.reset();
-        followers.forEach(FollowerProgress::heard);
+        followers.forEach(FollowerProgress::leaderWoken);
         ticksSinceHeartbeat = core.config().heartbeatTicks();
     }
 

@@ -19,7 +19,7 @@ final class LeaderLease {
     /** 0: no leases. */
     private final int leaseTicks;
     /** Rounds of heartbeats that a majority has not answered yet, oldest first. */
-    private final ArrayDeque<Round> unconfirmed = new ArrayDeque<>();
+    private final ArrayDeque<Round> unconfirmed = new ArrayDeque<>(0);
     /** Ticks since this leadership began. */
     private long now;
     /** The lease is held before this tick. */

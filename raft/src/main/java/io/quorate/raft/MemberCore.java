@@ -29,6 +29,10 @@ final class MemberCore {
     private final RaftConfig config;
     private final NodeId self;
     private final MembershipHistory memberships;
+
+    /** The last of {@link #memberships}. Nearly every message needs it. */
+    private Membership membership;
+
     /** The other members of the present membership, by id. */
     private List<NodeId> peers;
 
@@ -47,6 +51,8 @@ final class MemberCore {
     private long reportedCommitIndex;
     /** See {@link RaftCore#holdBack}. */
     private boolean heldBack;
+    /** See {@link RaftCore#setCrowded}. */
+    private boolean crowded;
     /** See {@link RaftCore#permitQuiescence}. */
     private boolean quiescencePermitted = true;
     /** Whether this member counts no time and sends nothing until an input wakes it. */
@@ -62,7 +68,8 @@ final class MemberCore {
         this.config = config;
         this.self = self;
         this.memberships = memberships.copy();
-        this.peers = memberships.current().others(self);
+        this.membership = memberships.current();
+        this.peers = membership.others(self);
         this.prng = prng;
         this.pace = new ElectionPace(config, prng);
         this.log = new RaftLog(recovered, config.tailBytes());
@@ -152,6 +159,14 @@ final class MemberCore {
         return voting;
     }
 
+    boolean isCrowded() {
+        return crowded;
+    }
+
+    void setCrowded(boolean crowded) {
+        this.crowded = crowded;
+    }
+
     boolean isHeldBack() {
         return heldBack;
     }
@@ -191,7 +206,7 @@ final class MemberCore {
 
     /** The present membership. It is in force from when its entry is appended, committed or not. */
     Membership membership() {
-        return memberships.current();
+        return membership;
     }
 
     /** The other members, by id. */
@@ -216,7 +231,8 @@ final class MemberCore {
     }
 
     private void membershipChanged() {
-        peers = membership().others(self);
+        membership = memberships.current();
+        peers = membership.others(self);
         outbox.event(new RaftEvent.MembershipChanged(term(), memberships.currentIndex(), membership()));
         if (role instanceof Leader leader) {
             leader.membershipChanged();
@@ -259,12 +275,11 @@ final class MemberCore {
         // An older snapshot may be durable but not handed out yet. It would make the driver open a log that is just
         // being replaced.
         outbox.withdrawRestore();
-        Membership before = membership();
         // A change of members beyond the commit index is undone with the log that held it.
         memberships.replaceBy(
                 snapshot.last().index(),
                 Membership.decode(snapshot.membership()).orElse(memberships.at(committedBefore)));
-        if (!membership().equals(before)) {
+        if (!memberships.current().equals(membership)) {
             membershipChanged();
         }
         outbox.event(new RaftEvent.SnapshotInstalled(term(), snapshot.last()));
@@ -417,7 +432,8 @@ final class MemberCore {
     void becomeCandidate(int earlyCampaign, boolean transfer, Set<NodeId> supporters) {
         setHardState(new HardState(term() + 1, Optional.of(self)));
         outbox.event(new RaftEvent.BecameCandidate(term()));
-        enter(new Candidate(this, earlyCampaign, transfer, supporters));
+        // An early timeout cures split votes. In a crowd they are rare, and answers queue behind those of other groups.
+        enter(new Candidate(this, crowded ? ElectionTimer.NORMAL : earlyCampaign, transfer, supporters));
     }
 
     void becomeLeader() {

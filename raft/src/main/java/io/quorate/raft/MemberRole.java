@@ -30,6 +30,9 @@ sealed interface MemberRole extends MessageHandler permits Follower, Campaign, L
 
     void onTick();
 
+    /** Whether the election timer ends with the next tick that it counts. */
+    boolean timesOutNextTick();
+
     /**
      * The present term and vote have become durable.
      *

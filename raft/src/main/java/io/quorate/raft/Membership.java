@@ -107,12 +107,16 @@ public record Membership(List<NodeId> voters, List<NodeId> outgoing, List<NodeId
      * @param reached the value that a voter has reached
      */
     public long agreed(ToLongFunction<NodeId> reached) {
-        long agreed = Long.MAX_VALUE;
-        for (List<NodeId> electorate : electorates()) {
-            long[] values = electorate.stream().mapToLong(reached).toArray();
-            agreed = Math.min(agreed, Majority.agreedIndex(values));
+        long agreed = agreedAmong(voters, reached);
+        return isJoint() ? Math.min(agreed, agreedAmong(outgoing, reached)) : agreed;
+    }
+
+    private static long agreedAmong(List<NodeId> electorate, ToLongFunction<NodeId> reached) {
+        long[] values = new long[electorate.size()];
+        for (int i = 0; i < values.length; i++) {
+            values[i] = reached.applyAsLong(electorate.get(i));
         }
-        return agreed;
+        return Majority.agreedIndex(values);
     }
 
     /** Whether the voters for which {@code holds} is true are a quorum. */

@@ -97,9 +97,9 @@ final class MessageFilter {
      * </ul>
      */
     private boolean isHeard(NodeId from, Message message) {
-        return core.membership().isMember(from)
+        return isOfLeader(message)
+                || core.membership().isMember(from)
                 || core.role().leader().equals(Optional.of(from))
-                || isOfLeader(message)
                 || (isCampaign(message) && core.role().leader().isEmpty())
                 || (!core.membership().isMember(core.self()) && !(core.role() instanceof Leader));
     }

@@ -10,32 +10,32 @@ import java.util.Optional;
 
 /** Collects what the driver must do for a member, until the next {@link Outputs}. */
 final class Outbox {
-    private final List<Envelope> sendNow = new ArrayList<>();
-    private final List<Envelope> sendAfterPersist = new ArrayList<>();
-    private final List<EntryLoad> loads = new ArrayList<>();
-    private final List<SnapshotLoad> snapshotLoads = new ArrayList<>();
+    private List<Envelope> sendNow = List.of();
+    private List<Envelope> sendAfterPersist = List.of();
+    private List<EntryLoad> loads = List.of();
+    private List<SnapshotLoad> snapshotLoads = List.of();
     /** A durable snapshot that the state machine must be replaced with. */
     private Optional<GroupSnapshot> restore = Optional.empty();
 
-    private final List<ReadOutcome> reads = new ArrayList<>();
-    private final List<RaftEvent> events = new ArrayList<>();
+    private List<ReadOutcome> reads = List.of();
+    private List<RaftEvent> events = List.of();
 
     /** Sends a message at once. It must not depend on anything that is not durable. */
     void sendNow(NodeId to, Message message) {
-        sendNow.add(new Envelope(to, message));
+        sendNow = with(sendNow, new Envelope(to, message));
     }
 
     /** Sends a message when everything that is pending or in flight at the end of this turn is durable. */
     void sendAfterPersist(NodeId to, Message message) {
-        sendAfterPersist.add(new Envelope(to, message));
+        sendAfterPersist = with(sendAfterPersist, new Envelope(to, message));
     }
 
     void load(EntryLoad load) {
-        loads.add(load);
+        loads = with(loads, load);
     }
 
     void loadSnapshot(SnapshotLoad load) {
-        snapshotLoads.add(load);
+        snapshotLoads = with(snapshotLoads, load);
     }
 
     void restore(GroupSnapshot snapshot) {
@@ -48,11 +48,11 @@ final class Outbox {
     }
 
     void read(ReadOutcome read) {
-        reads.add(read);
+        reads = with(reads, read);
     }
 
     void event(RaftEvent event) {
-        events.add(event);
+        events = with(events, event);
     }
 
     boolean isEmpty() {
@@ -69,13 +69,23 @@ final class Outbox {
     Outputs take(Persist persist, long commitIndex) {
         Outputs outputs = new Outputs(
                 persist, sendNow, sendAfterPersist, loads, snapshotLoads, restore, commitIndex, reads, events);
-        sendNow.clear();
-        sendAfterPersist.clear();
-        loads.clear();
-        snapshotLoads.clear();
+        sendNow = List.of();
+        sendAfterPersist = List.of();
+        loads = List.of();
+        snapshotLoads = List.of();
         restore = Optional.empty();
-        reads.clear();
-        events.clear();
+        reads = List.of();
+        events = List.of();
         return outputs;
+    }
+
+    /** Most turns add two items at most. Those stay in an immutable list, which {@link Outputs} need not copy. */
+    private static <T> List<T> with(List<T> items, T item) {
+        if (items.size() < 2) {
+            return items.isEmpty() ? List.of(item) : List.of(items.get(0), item);
+        }
+        List<T> more = items.size() == 2 ? new ArrayList<>(items) : items;
+        more.add(item);
+        return more;
     }
 }

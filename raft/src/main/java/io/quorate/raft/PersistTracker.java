@@ -32,7 +32,7 @@ import java.util.OptionalLong;
 final class PersistTracker {
     private static final long NONE = 0;
 
-    private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>();
+    private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>(1);
     /** Sequence of the latest persist that was handed out. */
     private long issuedSequence;
     /** Every persist up to this sequence is on disk. */

@@ -16,6 +16,9 @@ final class PreCandidate extends Campaign {
     /** The term in which this member would be a candidate. */
     private final long campaignTerm;
 
+    /** Whether this member leaves the term to a rival. It campaigns again when its time is up. */
+    private boolean withdrawn;
+
     /** @param earlyCampaign see {@link ElectionTimer#restartForCampaign} */
     PreCandidate(MemberCore core, int earlyCampaign) {
         super(core, earlyCampaign);
@@ -36,9 +39,18 @@ final class PreCandidate extends Campaign {
                 + core.membership().voters().size());
     }
 
+    /**
+     * Crowded drivers begin the same campaigns at the same time. Two rivals with equal logs would each win the other's
+     * pre-vote, and then split the votes. So the one with the higher id withdraws.
+     */
+    @Override
+    void onRivalSupported(NodeId rival, PreVoteRequest request) {
+        withdrawn |= core.isCrowded() && request.term() == campaignTerm && rival.compareTo(core.self()) < 0;
+    }
+
     @Override
     public void onPreVoteResponse(NodeId from, PreVoteResponse response) {
-        if (response.granted() && response.term() == campaignTerm) {
+        if (!withdrawn && response.granted() && response.term() == campaignTerm) {
             tally.grant(from);
             if (tally.isWon()) {
                 core.becomeCandidate(earlyCampaign, false, tally.granted());

@@ -51,6 +51,13 @@ final class QuiescenceTracker {
         }
     }
 
+    /** Ends the wait early if the group has been idle for this long. */
+    void shortenWaitTo(int ticks) {
+        if (idleTicks >= ticks) {
+            idleTicks = afterTicks;
+        }
+    }
+
     /** The group is not idle: counts from the beginning. */
     void reset() {
         idleTicks = 0;

@@ -25,6 +25,8 @@ package io.quorate.raft;
  * @param quiesceAfterTicks     a group that has been idle for this long quiesces: no member counts ticks or sends
  *                              anything until something wakes it. 0: never. The driver must then report silent peers,
  *                              see {@link RaftCore#silent}
+ * @param crowdLimit            a driver with more groups than this is {@linkplain RaftCore#setCrowded crowded}. It lets
+ *                              at most this many of them begin a campaign in one tick
  */
 public record RaftConfig(
         int electionTimeoutTicks,
@@ -35,7 +37,10 @@ public record RaftConfig(
         int maxUncommittedBytes,
         int tailBytes,
         int leaseTicks,
-        int quiesceAfterTicks) {
+        int quiesceAfterTicks,
+        int crowdLimit) {
+    private static final int USUAL_CROWD_LIMIT = 64;
+
     public RaftConfig {
         if (heartbeatTicks < 1 || electionTimeoutTicks < 2 * heartbeatTicks) {
             throw new IllegalArgumentException("election timeout of " + electionTimeoutTicks
@@ -45,6 +50,7 @@ public record RaftConfig(
                 || maxInflightBytes < 1
                 || maxInflightAppends < 1
                 || maxUncommittedBytes < 1
+                || crowdLimit < 1
                 || tailBytes < 0
                 || quiesceAfterTicks < 0) {
             throw new IllegalArgumentException("limits must be positive");
@@ -54,6 +60,30 @@ public record RaftConfig(
                     "a lease of " + leaseTicks + " ticks must be 0, or leave a margin of 2 to the"
                             + " election timeout of " + electionTimeoutTicks);
         }
+    }
+
+    /** With the usual crowd limit. */
+    public RaftConfig(
+            int electionTimeoutTicks,
+            int heartbeatTicks,
+            int maxAppendBytes,
+            int maxInflightBytes,
+            int maxInflightAppends,
+            int maxUncommittedBytes,
+            int tailBytes,
+            int leaseTicks,
+            int quiesceAfterTicks) {
+        this(
+                electionTimeoutTicks,
+                heartbeatTicks,
+                maxAppendBytes,
+                maxInflightBytes,
+                maxInflightAppends,
+                maxUncommittedBytes,
+                tailBytes,
+                leaseTicks,
+                quiesceAfterTicks,
+                USUAL_CROWD_LIMIT);
     }
 
     /** Groups never quiesce. */
@@ -109,7 +139,8 @@ public record RaftConfig(
                 maxUncommittedBytes,
                 tailBytes,
                 leaseTicks,
-                ticks);
+                ticks,
+                crowdLimit);
     }
 
     /** A copy with leases of this many ticks; 0: none. */
@@ -123,7 +154,23 @@ public record RaftConfig(
                 maxUncommittedBytes,
                 tailBytes,
                 ticks,
-                quiesceAfterTicks);
+                quiesceAfterTicks,
+                crowdLimit);
+    }
+
+    /** A copy with another crowd limit. */
+    public RaftConfig crowdedAbove(int groups) {
+        return new RaftConfig(
+                electionTimeoutTicks,
+                heartbeatTicks,
+                maxAppendBytes,
+                maxInflightBytes,
+                maxInflightAppends,
+                maxUncommittedBytes,
+                tailBytes,
+                leaseTicks,
+                quiesceAfterTicks,
+                groups);
     }
 
     boolean usesLeases() {

@@ -136,6 +136,29 @@ public final class RaftCore {
     }
 
     /**
+     * Sets whether the driver has so many groups that their heartbeats and campaigns add up; at first it has not. Votes,
+     * entries and commits follow the same rules either way. A crowded member saves messages:
+     *
+     * <ul>
+     *   <li>An append that all followers have acknowledged takes the place of the next heartbeat.
+     *   <li>The group quiesces after one heartbeat interval.
+     *   <li>It also quiesces while a minority is absent. The driver must then {@link #wake} the leader now and then;
+     *       see {@link #missesFollowers}.
+     *   <li>Of two members that ask each other for a pre-vote, one withdraws.
+     * </ul>
+     */
+    public void setCrowded(boolean crowded) {
+        core.setCrowded(crowded);
+    }
+
+    /** This many ticks were left out because this member was quiescent. They add to the silence of absent followers. */
+    public void rested(int ticks) {
+        if (core.role() instanceof Leader leader) {
+            leader.rested(ticks);
+        }
+    }
+
+    /**
      * Gives up leadership, if this member leads, because its driver knows that another member should lead: the disk
      * does not answer, for example. An only voter stays leader, since no other member can replace it.
      *
@@ -335,10 +358,20 @@ public final class RaftCore {
 
     /**
      * Whether this member is quiescent: it needs no ticks and sends nothing until an input wakes it. Only a follower
-     * that knows its leader, or a leader all of whose followers are quiescent, can be so.
+     * that knows its leader, or a leader whose followers are quiescent or absent, can be so.
      */
     public boolean isQuiescent() {
         return core.isQuiescent();
+    }
+
+    /** Whether this member leads, and a follower is absent. A quiescent leader may not notice that it is back. */
+    public boolean missesFollowers() {
+        return core.role() instanceof Leader leader && leader.missesFollowers();
+    }
+
+    /** Whether the election timer ends with the next tick. A driver paces campaigns by withholding that tick. */
+    public boolean isAboutToCampaign() {
+        return !core.isQuiescent() && core.role().timesOutNextTick() && core.mayCampaign();
     }
 
     /** The leader of the current term, as far as this member knows. */

@@ -37,7 +37,7 @@ final class ReadRounds {
 
     private final long startIndex;
     /** Reads whose round was sent, oldest first. */
-    private final ArrayDeque<Batch> inRounds = new ArrayDeque<>();
+    private final ArrayDeque<Batch> inRounds = new ArrayDeque<>(0);
     /** Reads that wait for the next round. */
     private List<Read> collecting = new ArrayList<>();
     /** How many of all these reads are from followers. */

@@ -56,9 +56,12 @@ final class Replication {
     }
 
     Optional<FollowerProgress> find(NodeId follower) {
-        return followers.stream()
-                .filter(progress -> progress.follower().equals(follower))
-                .findFirst();
+        for (FollowerProgress progress : followers) {
+            if (progress.follower().equals(follower)) {
+                return Optional.of(progress);
+            }
+        }
+        return Optional.empty();
     }
 
     /** The members have changed. Followers that stay keep their progress. */
@@ -104,7 +107,9 @@ final class Replication {
         for (FollowerProgress follower : followers) {
             // At most matchIndex: up to there the follower's log is known to be this leader's.
             long commitIndex = Math.min(log.commitIndex(), follower.matchIndex());
-            outbox.sendNow(follower.follower(), new Heartbeat(core.term(), commitIndex, round, quiesce));
+            outbox.sendNow(
+                    follower.follower(),
+                    new Heartbeat(core.term(), commitIndex, round, quiesce && !isExcused(follower)));
             follower.endLoadPause();
             noteWork(follower);
         }
@@ -145,6 +150,7 @@ final class Replication {
     }
 
     void disconnected(FollowerProgress follower) {
+        follower.disconnected();
         follower.snapshot().ifPresentOrElse(SnapshotSender::lost, () -> follower.probe(log.firstIndex()));
         noteWork(follower);
     }
@@ -218,10 +224,25 @@ final class Replication {
         return true;
     }
 
-    /** Whether all followers have the whole log and nothing is to be sent to them. */
+    /** Whether the group may quiesce without this follower. It is not asked to quiesce, so its answer wakes the leader. */
+    boolean isExcused(FollowerProgress follower) {
+        return core.isCrowded() && follower.isAbsent();
+    }
+
+    /** Whether all followers have acknowledged an entry after this index, and none is absent. */
+    boolean haveAcknowledgedAfter(long index) {
+        for (FollowerProgress follower : followers) {
+            if (follower.isAbsent() || follower.matchIndex() <= index) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Whether all followers have the whole log or are excused, and nothing is to be sent to them. */
     boolean isIdle() {
         for (FollowerProgress follower : followers) {
-            if (!follower.isCaughtUp(log.lastIndex())) {
+            if (!follower.isCaughtUp(log.lastIndex()) && !isExcused(follower)) {
                 return false;
             }
         }

@@ -88,7 +88,7 @@ final class AppendQueue {
 
     private final ProducerTable applied;
     private final InflightBudget budget;
-    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
     /** Proposals of idempotent producers that are not applied yet, oldest first. */
     private final Map<Long, ArrayDeque<Waiting>> proposals = new LinkedHashMap<>();
 
@@ -169,7 +169,7 @@ final class AppendQueue {
         add(proposal);
         if (header.producerId() != 0) {
             proposals
-                    .computeIfAbsent(header.producerId(), producer -> new ArrayDeque<>())
+                    .computeIfAbsent(header.producerId(), producer -> new ArrayDeque<>(1))
                     .add(proposal);
         }
     }

@@ -14,7 +14,7 @@ final class HeldAppends {
     static final int MAX_APPENDS = 1_024;
     static final long MAX_BYTES = 8 << 20;
 
-    private final ArrayDeque<Runnable> held = new ArrayDeque<>();
+    private final ArrayDeque<Runnable> held = new ArrayDeque<>(0);
     private long bytes;
 
     boolean isEmpty() {

@@ -19,7 +19,7 @@ final class PeerOutbox {
 
     private final Transport transport;
     private final GroupName name;
-    private final ArrayDeque<Held> held = new ArrayDeque<>();
+    private final ArrayDeque<Held> held = new ArrayDeque<>(1);
     private final NodeId self;
     private long persistedSequence;
 

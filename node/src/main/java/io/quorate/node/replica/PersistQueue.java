@@ -22,7 +22,7 @@ final class PersistQueue {
     private final Replica replica;
     private final RaftCore core;
     private final PeerOutbox outbox;
-    private final ArrayDeque<Persist> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Persist> waiting = new ArrayDeque<>(1);
 
     PersistQueue(
             GroupCommit flushes,

@@ -4,6 +4,7 @@ package io.quorate.node.replica;
 import io.quorate.logstore.Damage;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.group.GroupName;
+import io.quorate.node.seam.Clock;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.NodeId;
 import org.slf4j.Logger;
@@ -15,8 +16,10 @@ final class RaftEventLog {
 
     private final GroupName name;
     private final NodeId self;
+    private final Limit lines;
 
-    RaftEventLog(GroupName name, NodeId self) {
+    RaftEventLog(GroupName name, NodeId self, Limit lines) {
+        this.lines = lines;
         this.name = name;
         this.self = self;
     }
@@ -74,7 +77,9 @@ final class RaftEventLog {
         if (name.equals(GroupName.WARMUP)) {
             return;
         }
-        if (event instanceof RaftEvent.BecameLeader leader) {
+        if (changesLeader(event, led) && !name.equals(GroupName.METADATA) && !lines.admit()) {
+            LOG.debug("{}: {}: {}", name, self, event);
+        } else if (event instanceof RaftEvent.BecameLeader leader) {
             LOG.info("{}: {} leads generation {}, log ends at {}", name, self, leader.term(), leader.lastIndex());
         } else if (event instanceof RaftEvent.BecameFollower follower && led) {
             LOG.info(
@@ -112,6 +117,43 @@ final class RaftEventLog {
                     truncated.term());
         } else {
             LOG.debug("{}: {}: {}", name, self, event);
+        }
+    }
+
+    private static boolean changesLeader(RaftEvent event, boolean led) {
+        return event instanceof RaftEvent.BecameLeader
+                || event instanceof RaftEvent.FollowsLeader
+                || event instanceof RaftEvent.TransferStarted
+                || (event instanceof RaftEvent.BecameFollower && led);
+    }
+
+    /** Limits a node's log lines about changes of leader. Thousands at once would delay the elections. Event loop only. */
+    static final class Limit {
+        static final int PER_SECOND = 100;
+
+        private static final long SECOND_NANOS = 1_000_000_000;
+
+        private final Clock clock;
+        private long secondBeganNanos;
+        private int lines;
+
+        Limit(Clock clock) {
+            this.clock = clock;
+            this.secondBeganNanos = clock.nanoTime();
+        }
+
+        /** Counts a line. Returns whether it may be written at INFO. */
+        boolean admit() {
+            long now = clock.nanoTime();
+            if (now - secondBeganNanos >= SECOND_NANOS) {
+                secondBeganNanos = now;
+                lines = 0;
+            }
+            lines++;
+            if (lines == PER_SECOND + 1) {
+                LOG.info("more than {} changes of leader in this second: the others are logged at DEBUG", PER_SECOND);
+            }
+            return lines <= PER_SECOND;
         }
     }
 }

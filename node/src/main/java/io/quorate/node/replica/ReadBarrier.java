@@ -68,6 +68,9 @@ public final class ReadBarrier {
     /** Counts a tick. Returns true if reads have timed out or were refused; {@link #release} tells their readers. */
     boolean tick() {
         now++;
+        if (applying.isEmpty()) {
+            return !refused.isEmpty();
+        }
         for (Iterator<List<Waiting>> all = applying.values().iterator(); all.hasNext(); ) {
             List<Waiting> waiting = all.next();
             waiting.removeIf(this::isTooLate);

@@ -111,6 +111,10 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** Whether this replica gets ticks from {@link TickedReplicas}. */
     private boolean ticked;
 
+    /** Whether this replica gets no ticks because it waits for its turn to campaign. */
+    private boolean queued;
+
+    /** The last tick that the core has counted, or knows to be left out. */
     private long lastTick;
 
     /**
@@ -143,7 +147,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
                 this::onSnapshotSaved,
                 this::onStorageFailed);
         this.feed = new LogFeed(context.readExecutor(), context.snapshots(), this, machine);
-        this.log = new RaftEventLog(name, context.self());
+        this.log = new RaftEventLog(name, context.self(), context.turns().leadershipLines());
         this.applier = new Applier(
                 context.self(),
                 context.time(),
@@ -219,7 +223,11 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         if (state == State.RUNNING) {
             run(() -> {
                 input.run();
-                markDirty();
+                if (core.hasOutputs()) {
+                    markDirty();
+                } else {
+                    tickIfNeeded();
+                }
             });
         }
     }
@@ -330,11 +338,13 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
      *
      * @param number rises with each tick. A tick that was counted twice would break the leases of leaders
      */
-    boolean tick(long number) {
+    boolean tick(long number, boolean crowded) {
         if (number <= lastTick) {
             throw new IllegalStateException(name + ": got tick " + number + " after tick " + lastTick);
         }
+        restUntil(number - 1);
         lastTick = number;
+        core.setCrowded(crowded);
         if (state == State.RUNNING) {
             run(this::tick);
         }
@@ -352,10 +362,39 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         }
     }
 
+    private void restUntil(long tick) {
+        if (tick > lastTick) {
+            core.rested((int) Math.min(Integer.MAX_VALUE, tick - lastTick));
+            lastTick = tick;
+        }
+    }
+
+    /** Whether the next tick begins a campaign that may be put off. All groups need the registry, so it never waits. */
+    boolean wantsToCampaign() {
+        return state == State.RUNNING && core.isAboutToCampaign() && !isRegistry();
+    }
+
+    boolean isRegistry() {
+        return name.groupId() == GroupName.METADATA.groupId();
+    }
+
+    /** Notes that this replica waits for its turn to campaign, or that the turn has come. */
+    void setQueued(boolean queued) {
+        this.queued = queued;
+        ticked = !queued;
+    }
+
+    private void tickIfNeeded() {
+        if (!ticked && state == State.RUNNING && (queued ? !core.isAboutToCampaign() : !core.isQuiescent())) {
+            startTicking();
+        }
+    }
+
     /** A replica that was quarantined and repaired between two ticks still gets ticks, and must not be added twice. */
     private void startTicking() {
         if (!ticked) {
             ticked = true;
+            queued = false;
             context.turns().ticked().add(this);
         }
     }
@@ -367,6 +406,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** Tells the core that a node has been silent for this many ticks. */
     void silent(NodeId node, int ticks) {
+        restUntil(context.turns().ticked().lastTick());
         if (state == State.RUNNING) {
             run(() -> {
                 membersOn(node).forEach(member -> core.silent(member, ticks));
@@ -389,6 +429,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** The connection to a node broke. */
     public void disconnected(NodeId node) {
+        restUntil(context.turns().ticked().lastTick());
         runInput(() -> membersOn(node).forEach(core::disconnected));
     }
 
@@ -460,9 +501,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** Schedules a drain after an input. If the input woke the replica, it gets ticks again. */
     void markDirty() {
-        if (!ticked && !core.isQuiescent() && state == State.RUNNING) {
-            startTicking();
-        }
+        tickIfNeeded();
         if (!dirty) {
             dirty = true;
             context.turns().add(this);

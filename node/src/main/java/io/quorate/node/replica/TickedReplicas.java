@@ -6,7 +6,10 @@ import io.quorate.node.seam.Clock;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -15,14 +18,29 @@ import java.util.TreeMap;
  * that concerns it wakes it.
  *
  * <p>An idle follower assumes that its leader's node is up and still leads. An idle leader assumes that its followers'
- * nodes are up. The node wakes them through this class when it learns otherwise. Event loop only.
+ * nodes are up. The node wakes them through this class when it learns otherwise.
+ *
+ * <p>Only {@link io.quorate.raft.RaftConfig#crowdLimit} campaigns begin per tick. Otherwise the answers to thousands of
+ * them would take longer than their timeouts, and all would begin again. The other replicas wait without ticks, in
+ * order, and still vote. To Raft that is a slow clock at a member that does not lead, which is always safe.
+ *
+ * <p>Event loop only.
  */
 public final class TickedReplicas {
+    /** This many idle replicas are checked for absent followers in each tick, in turns. */
+    private static final int CHECKS_PER_TICK = 16;
+
+    /** The replicas that wait for their turn to campaign. */
+    private final Set<Replica> queued = new LinkedHashSet<>();
+
+    /** The group that was last checked for absent followers. */
+    private long checkedGroup = -1;
+
     private List<Replica> awake = new ArrayList<>();
     /** An empty list that is swapped with {@link #awake} in each tick, to avoid an allocation. */
     private List<Replica> ticking = new ArrayList<>();
 
-    private final SortedMap<Long, Replica> idle = new TreeMap<>();
+    private final TreeMap<Long, Replica> idle = new TreeMap<>();
 
     private final Clock clock;
     private long nextTickNanos;
@@ -51,28 +69,75 @@ public final class TickedReplicas {
     /** Delivers ticks to the replica from the next one on. */
     void add(Replica replica) {
         idle.remove(replica.name().groupId());
+        queued.remove(replica);
         awake.add(replica);
     }
 
     /** Forgets a replica that has failed or stopped. If it is awake, it drops out at the next tick. */
     void remove(Replica replica) {
         idle.remove(replica.name().groupId(), replica);
+        queued.remove(replica);
     }
 
     /** Delivers one tick to each replica that is awake. */
     public void tick() {
+        int replicas = awake.size() + idle.size() + queued.size();
         List<Replica> all = awake;
         awake = ticking;
         ticks++;
+        int campaigns = 0;
+        while (!queued.isEmpty() && campaigns < crowdLimit(queued.iterator().next())) {
+            Replica next = queued.iterator().next();
+            queued.remove(next);
+            next.setQueued(false);
+            deliver(next, replicas);
+            campaigns++;
+        }
         for (Replica replica : all) {
-            if (replica.tick(ticks)) {
-                awake.add(replica);
-            } else if (replica.isRunning()) {
-                idle.put(replica.name().groupId(), replica);
+            if (replica.wantsToCampaign() && ++campaigns > crowdLimit(replica)) {
+                replica.setQueued(true);
+                queued.add(replica);
+            } else {
+                deliver(replica, replicas);
             }
         }
         all.clear();
         ticking = all;
+        lookForAbsentFollowers();
+    }
+
+    private static int crowdLimit(Replica replica) {
+        return replica.context().raft().crowdLimit();
+    }
+
+    private void deliver(Replica replica, int replicas) {
+        // The registry keeps its heartbeats, which tell the other nodes soonest that a change is committed.
+        boolean crowded = replicas > crowdLimit(replica) && !replica.isRegistry();
+        if (replica.tick(ticks, crowded)) {
+            awake.add(replica);
+        } else if (replica.isRunning()) {
+            idle.put(replica.name().groupId(), replica);
+        }
+    }
+
+    /** A follower that returns usually wakes its leader with a campaign. An idle one or a learner does not. */
+    private void lookForAbsentFollowers() {
+        for (int i = 0; i < CHECKS_PER_TICK; i++) {
+            Map.Entry<Long, Replica> next = idle.higherEntry(checkedGroup);
+            if (next == null) {
+                checkedGroup = -1;
+                return;
+            }
+            checkedGroup = next.getKey();
+            if (next.getValue().core().missesFollowers()) {
+                next.getValue().wake();
+            }
+        }
+    }
+
+    /** The number of the latest tick. */
+    long lastTick() {
+        return ticks;
     }
 
     /** The number of idle replicas. */
@@ -91,6 +156,7 @@ public final class TickedReplicas {
             replica.silent(node, ticks);
         }
         List.copyOf(idle.values()).forEach(replica -> replica.silent(node, ticks));
+        List.copyOf(queued).forEach(replica -> replica.silent(node, ticks));
     }
 
     /**

@@ -22,6 +22,7 @@ public final class TurnScheduler {
     private final GuardedLoop loop;
     private final GroupCommit flushes;
     private final TickedReplicas ticked;
+    private final RaftEventLog.Limit leadershipLines;
     private List<Replica> dirty = new ArrayList<>();
     private List<Replica> drained = new ArrayList<>();
     private boolean scheduled;
@@ -29,6 +30,7 @@ public final class TurnScheduler {
 
     public TurnScheduler(GuardedLoop loop, Executor flushExecutor) {
         this.loop = loop;
+        this.leadershipLines = new RaftEventLog.Limit(loop.clock());
         this.ticked = new TickedReplicas(loop.clock());
         this.flushes = new GroupCommit(loop, flushExecutor, this::run);
     }
@@ -36,6 +38,10 @@ public final class TurnScheduler {
     /** Delivers the ticks to the replicas of this scheduler. */
     public TickedReplicas ticked() {
         return ticked;
+    }
+
+    RaftEventLog.Limit leadershipLines() {
+        return leadershipLines;
     }
 
     public GroupCommit flushes() {

@@ -67,7 +67,7 @@ public final class GuardedLoop implements EventLoop {
 
     /** Whether the node has halted, so that no task runs any more. */
     public boolean halted() {
-        return whole.map(GuardedLoop::halted).orElse(halted);
+        return whole.isPresent() ? whole.get().halted() : halted;
     }
 
     /** Runs a task here and now, unless halted. */

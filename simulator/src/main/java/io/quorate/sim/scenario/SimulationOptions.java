@@ -392,7 +392,8 @@ public record SimulationOptions(
                         pick(prng, 1, 2, 8, 256),
                         pick(prng, 600, 8 << 10, 1 << 20),
                         pick(prng, 0, 300, 4 << 10, 1 << 20))
-                .quiescingAfter(pick(idlePrng, 0, 1, heartbeatTicks, 10 * heartbeatTicks));
+                .quiescingAfter(pick(idlePrng, 0, 1, heartbeatTicks, 10 * heartbeatTicks))
+                .crowdedAbove(pick(idlePrng, 1, 64));
     }
 
     /** Turns leases on in a third of the runs, with the longest lease that is safe at clock rates of 0.8 to 1.2. */

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static io.quorate.node.cluster.VirtualCluster.plain;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.message.PreVoteRequest;
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("Nodes with many partitions")
+class CrowdedNodesTest {
+    private static final int PARTITIONS = 48;
+    private static final int CROWD_LIMIT = 1;
+
+    private final VirtualCluster cluster =
+            new VirtualCluster(3, VirtualCluster.RAFT.quiescingAfter(50).crowdedAbove(CROWD_LIMIT));
+
+    @BeforeEach
+    void start() {
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+        cluster.create("orders", PARTITIONS, 3, 0).value();
+        cluster.run(3_000);
+    }
+
+    private Stream<ClusterView.GroupView> leaders() {
+        return cluster.running().stream()
+                .flatMap(node -> node.api().view().localGroups().stream())
+                .filter(group -> group.topic().equals("orders") && group.role() == ClusterView.ReplicaRole.LEADER);
+    }
+
+    @Test
+    @DisplayName("pace their campaigns after a node has died, and need one generation for each lost leader")
+    void pacedElections() {
+        VirtualNode lost = cluster.leader(new TopicPartition("orders", 0));
+        long generations =
+                leaders().mapToLong(ClusterView.GroupView::generation).sum();
+        Map<String, Integer> requestsByNodeAndTime = new TreeMap<>();
+        cluster.network().tap((from, message) -> {
+            if (message instanceof PeerMessage.ForGroup sent
+                    && sent.groupId() > 0
+                    && sent.message() instanceof PreVoteRequest) {
+                requestsByNodeAndTime.merge(from + "@" + cluster.nowMillis(), 1, Integer::sum);
+            }
+        });
+
+        lost.crash();
+        long leaderless = PARTITIONS - leaders().count();
+        cluster.run(500);
+
+        assertEquals(PARTITIONS, leaders().count());
+        assertEquals(
+                generations + leaderless,
+                leaders().mapToLong(ClusterView.GroupView::generation).sum());
+        int peers = 2;
+        assertTrue(
+                Collections.max(requestsByNodeAndTime.values()) <= peers * CROWD_LIMIT,
+                requestsByNodeAndTime::toString);
+    }
+
+    @Test
+    @DisplayName("report for how long a dead follower has been silent, and let it catch up when it is back")
+    void absentFollower() {
+        TopicPartition partition = new TopicPartition("orders", 0);
+        VirtualNode lost = cluster.follower(partition);
+        lost.crash();
+        cluster.append(partition, plain("missed"));
+        cluster.run(3_000);
+
+        leaders()
+                .forEach(group -> assertTrue(
+                        group.followers().stream()
+                                .anyMatch(
+                                        follower -> follower.silentMillis() > 2_000 && follower.silentMillis() < 3_500),
+                        group::toString));
+
+        lost.start();
+        cluster.run(2_000);
+
+        assertTrue(leaders()
+                .flatMap(group -> group.followers().stream())
+                .allMatch(follower -> follower.lagEntries() == 0 && follower.silentMillis() < 400));
+    }
+}
