@@ -33,10 +33,11 @@ public final class CodecComparison {
             System.exit(2);
         }
         try (Trial cluster = new Trial(Path.of(arguments[1]))) {
-            cluster.start(new QuorateContender(Path.of(arguments[0])));
+            QuorateContender quorate = new QuorateContender(Path.of(arguments[0]), Contender.FIRST_BASE_PORT);
+            cluster.start(quorate);
             Runtime.getRuntime().addShutdownHook(new Thread(cluster::kill));
             List<CodecTrial> codecs = Stream.of(Compression.values())
-                    .map(compression -> new CodecTrial(cluster, compression))
+                    .map(compression -> new CodecTrial(cluster, quorate, compression))
                     .toList();
             try {
                 for (int round = 0; round < WARM_UP_ROUNDS + ROUNDS; round++) {

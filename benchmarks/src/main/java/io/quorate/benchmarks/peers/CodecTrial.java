@@ -43,11 +43,11 @@ final class CodecTrial implements ClientMetrics, AutoCloseable {
     private final List<Figures> rounds = new ArrayList<>();
     private long records;
 
-    CodecTrial(Trial cluster, Compression compression) {
+    CodecTrial(Trial cluster, QuorateContender quorate, Compression compression) {
         this.cluster = cluster;
         this.compression = compression;
         topic = compression.name().toLowerCase(Locale.ROOT);
-        client = QuorateClient.connect(QuorateContender.clientConfig().withMetrics(this));
+        client = QuorateClient.connect(quorate.clientConfig().withMetrics(this));
         groupId = client.admin()
                 .createTopic(topic, 1, Contender.NODES)
                 .partitions()
@@ -112,7 +112,7 @@ final class CodecTrial implements ClientMetrics, AutoCloseable {
         return cpuSeconds(Stream.of(ProcessHandle.current()));
     }
 
-    private static double cpuSeconds(Stream<ProcessHandle> processes) {
+    static double cpuSeconds(Stream<ProcessHandle> processes) {
         return processes
                 .mapToDouble(process -> process.info()
                         .totalCpuDuration()

@@ -26,11 +26,9 @@ public final class Comparison {
         Path root = Path.of(arguments[0]);
         Path directory = Path.of(arguments[1]);
         int rounds = Integer.parseInt(arguments[2]);
-        Map<String, Contender> contenders = new LinkedHashMap<>();
-        Arrays.stream(arguments).skip(3).forEach(name -> contenders.put(name, contender(root, name)));
-        Runtime.getRuntime()
-                .addShutdownHook(
-                        new Thread(() -> ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly)));
+        Map<String, Contender> contenders =
+                contenders(root, Arrays.stream(arguments).skip(3).toList());
+        killNodesOnExit();
 
         Map<String, List<Figures>> results = new LinkedHashMap<>();
         for (int round = 1; round <= rounds; round++) {
@@ -47,13 +45,28 @@ public final class Comparison {
         results.forEach((name, trials) -> System.out.println(row(name, trials)));
     }
 
-    private static Contender contender(Path root, String name) {
+    static void killNodesOnExit() {
+        Runtime.getRuntime()
+                .addShutdownHook(
+                        new Thread(() -> ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly)));
+    }
+
+    /** Each contender gets ports of its own, so that they can run side by side. */
+    static Map<String, Contender> contenders(Path root, List<String> names) {
+        Map<String, Contender> contenders = new LinkedHashMap<>();
+        for (String name : names) {
+            contenders.putIfAbsent(name, contender(root, name, Contender.FIRST_BASE_PORT + 20 * contenders.size()));
+        }
+        return contenders;
+    }
+
+    private static Contender contender(Path root, String name, int basePort) {
         Path kafka = root.resolve("benchmarks/kafka/target/dependency");
         return switch (name) {
-            case "kafka" -> new KafkaContender(kafka, false);
-            case "kafka-flushed" -> new KafkaContender(kafka, true);
-            case "quorate" -> new QuorateContender(root.resolve("bin/quorate"));
-            default -> new QuorateContender(Path.of(name).toAbsolutePath());
+            case "kafka" -> new KafkaContender(kafka, false, basePort);
+            case "kafka-flushed" -> new KafkaContender(kafka, true, basePort);
+            case "quorate" -> new QuorateContender(root.resolve("bin/quorate"), basePort);
+            default -> new QuorateContender(Path.of(name).toAbsolutePath(), basePort);
         };
     }
 

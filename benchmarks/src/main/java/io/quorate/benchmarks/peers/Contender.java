@@ -2,6 +2,7 @@
 package io.quorate.benchmarks.peers;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -10,10 +11,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A replicated log to measure: three nodes on this machine, and one partition with a replica on each. */
+/** A replicated log to measure: three nodes on this machine, and partitions with a replica on each. */
 interface Contender {
     int NODES = 3;
-    String TOPIC = "comparison";
+    int FIRST_BASE_PORT = 7800;
 
     /** Appends records with the log's own client, which batches and retries as it likes. */
     interface Writer {
@@ -21,10 +22,12 @@ interface Contender {
         void append(byte[] record, Consumer<@Nullable Exception> done);
     }
 
-    /** A client of the running cluster. */
+    /** A client of the running cluster that writes to one topic. */
     interface Client extends Writer, AutoCloseable {
-        /** Returns the node that leads the partition, from 1. */
+        /** Returns the node that leads the first partition, from 1. */
         int leader() throws ExecutionException, InterruptedException;
+
+        void deleteTopic() throws ExecutionException, InterruptedException;
 
         @Override
         void close();
@@ -33,25 +36,30 @@ interface Contender {
     /** Prepares the node's directory, and returns the command that runs the node. */
     List<String> prepare(int node, Path directory) throws IOException, InterruptedException;
 
-    /** Waits for the nodes, creates the topic and connects to it. */
-    Client connect() throws ExecutionException, InterruptedException;
+    /** Waits for the nodes, creates a topic and connects to it. With several partitions, each record gets another key. */
+    Client connect(String topic, int partitions) throws ExecutionException, InterruptedException;
 
-    static String clientAddress(int node) {
-        return "127.0.0.1:" + (7800 + node);
+    /** The nodes listen on the 13 ports above this one. */
+    int basePort();
+
+    static byte[] key(long number) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
     }
 
-    static String peerAddress(int node) {
-        return "127.0.0.1:" + (7810 + node);
+    default String clientAddress(int node) {
+        return "127.0.0.1:" + (basePort() + node);
     }
 
-    static List<String> bootstrap() {
-        return IntStream.rangeClosed(1, NODES)
-                .mapToObj(Contender::clientAddress)
-                .toList();
+    default String peerAddress(int node) {
+        return "127.0.0.1:" + (basePort() + 10 + node);
+    }
+
+    default List<String> bootstrap() {
+        return IntStream.rangeClosed(1, NODES).mapToObj(this::clientAddress).toList();
     }
 
     /** Returns all nodes as {@code ID@ADDRESS}, separated by commas. */
-    static String peers() {
+    default String peers() {
         return IntStream.rangeClosed(1, NODES)
                 .mapToObj(node -> node + "@" + peerAddress(node))
                 .collect(Collectors.joining(","));

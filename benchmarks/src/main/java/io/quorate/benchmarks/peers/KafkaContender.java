@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
@@ -26,8 +27,11 @@ import org.jspecify.annotations.Nullable;
  * @param libraries the directory with the jars of the broker
  * @param flushes   whether a replica flushes each batch before it acknowledges it. By default Kafka does not.
  */
-record KafkaContender(Path libraries, boolean flushes) implements Contender {
+record KafkaContender(Path libraries, boolean flushes, int basePort) implements Contender {
     private static final String CLUSTER_ID = "Y29tcGFyaXNvbi1rYWZrYQ";
+
+    /** Half of the producer's buffer. Each batch takes its full size from it, however few records it gets. */
+    private static final int BATCH_BYTES_OF_ALL_PARTITIONS = 16 << 20;
 
     @Override
     public List<String> prepare(int node, Path directory) throws IOException, InterruptedException {
@@ -36,11 +40,12 @@ record KafkaContender(Path libraries, boolean flushes) implements Contender {
                         List.of(
                                 "process.roles=broker,controller",
                                 "node.id=" + node,
-                                "controller.quorum.voters=" + Contender.peers(),
+                                "controller.quorum.voters=" + peers(),
                                 "controller.listener.names=CONTROLLER",
-                                "listeners=PLAINTEXT://" + Contender.clientAddress(node) + ",CONTROLLER://"
-                                        + Contender.peerAddress(node),
+                                "listeners=PLAINTEXT://" + clientAddress(node) + ",CONTROLLER://" + peerAddress(node),
                                 "min.insync.replicas=2",
+                                "log.segment.delete.delay.ms=1000",
+                                "log.initial.task.delay.ms=1000",
                                 "log.dirs=data"))
                 .toString();
         Process format = new ProcessBuilder(java("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", settings))
@@ -70,40 +75,48 @@ record KafkaContender(Path libraries, boolean flushes) implements Contender {
     }
 
     @Override
-    public Client connect() throws ExecutionException, InterruptedException {
-        Admin admin = Admin.create(Map.of("bootstrap.servers", Contender.bootstrap(), "reconnect.backoff.max.ms", 100));
+    public Client connect(String topic, int partitions) throws ExecutionException, InterruptedException {
+        Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap(), "reconnect.backoff.max.ms", 100));
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
         while (admin.describeCluster().nodes().get().size() < NODES && System.nanoTime() - deadline < 0) {
             TimeUnit.MILLISECONDS.sleep(50);
         }
-        NewTopic topic =
-                new NewTopic(TOPIC, 1, (short) NODES).configs(flushes ? Map.of("flush.messages", "1") : Map.of());
-        admin.createTopics(List.of(topic)).all().get();
+        NewTopic wanted = new NewTopic(topic, partitions, (short) NODES)
+                .configs(flushes ? Map.of("flush.messages", "1") : Map.of());
+        admin.createTopics(List.of(wanted)).all().get();
         // Kafka's default batches are small and wait for more records, which would put it at a disadvantage here.
         Map<String, Object> settings = Map.of(
                 "bootstrap.servers",
-                Contender.bootstrap(),
+                bootstrap(),
                 "acks",
                 "all",
                 "linger.ms",
                 0,
                 "batch.size",
-                256 << 10,
+                Math.min(256 << 10, BATCH_BYTES_OF_ALL_PARTITIONS / partitions),
                 "reconnect.backoff.max.ms",
                 100);
         return new Connected(
-                admin, new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer()));
+                admin,
+                new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer()),
+                topic,
+                partitions > 1,
+                new AtomicLong());
     }
 
-    private record Connected(Admin admin, KafkaProducer<byte[], byte[]> producer) implements Client {
+    private record Connected(
+            Admin admin, KafkaProducer<byte[], byte[]> producer, String topic, boolean keyed, AtomicLong keys)
+            implements Client {
         @Override
         public void append(byte[] record, Consumer<@Nullable Exception> done) {
-            producer.send(new ProducerRecord<>(TOPIC, 0, null, record), (result, failure) -> done.accept(failure));
+            producer.send(
+                    new ProducerRecord<>(topic, keyed ? Contender.key(keys.incrementAndGet()) : null, record),
+                    (result, failure) -> done.accept(failure));
         }
 
         @Override
         public int leader() throws ExecutionException, InterruptedException {
-            return admin.describeTopics(List.of(TOPIC))
+            return admin.describeTopics(List.of(topic))
                     .allTopicNames()
                     .get()
                     .values()
@@ -113,6 +126,11 @@ record KafkaContender(Path libraries, boolean flushes) implements Contender {
                     .get(0)
                     .leader()
                     .id();
+        }
+
+        @Override
+        public void deleteTopic() throws ExecutionException, InterruptedException {
+            admin.deleteTopics(List.of(topic)).all().get();
         }
 
         @Override

@@ -2,10 +2,12 @@
 package io.quorate.benchmarks.peers;
 
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +39,7 @@ final class Load {
         long records = 0;
         do {
             await(window, 1);
-            append(window);
+            append(window::release);
             records++;
         } while (System.nanoTime() - start < length.toNanos());
         await(window, inFlight);
@@ -51,21 +53,45 @@ final class Load {
         long start = System.nanoTime();
         do {
             long sent = System.nanoTime();
-            append(answered);
+            append(answered::release);
             await(answered, 1);
             latencies.add(System.nanoTime() - sent);
         } while (System.nanoTime() - start < length.toNanos());
         return latencies.build().sorted().mapToDouble(nanos -> nanos / 1e6).toArray();
     }
 
-    private void append(Semaphore answered) {
+    /**
+     * Appends at a fixed rate. Each latency counts from the time at which the record was due, so a log that holds up its
+     * writer gains nothing. Returns the latencies in ascending order.
+     */
+    double[] latenciesMillis(int perSecond, Duration length) throws InterruptedException {
+        double[] latencies = new double[(int) Math.max(1, perSecond * length.toMillis() / 1_000)];
+        Semaphore answered = new Semaphore(0);
+        long start = System.nanoTime();
+        for (int i = 0; i < latencies.length; i++) {
+            int record = i;
+            long due = start + TimeUnit.SECONDS.toNanos(i) / perSecond;
+            while (due - System.nanoTime() > 0) {
+                LockSupport.parkNanos(due - System.nanoTime());
+            }
+            append(() -> {
+                latencies[record] = (System.nanoTime() - due) / 1e6;
+                answered.release();
+            });
+        }
+        await(answered, latencies.length);
+        Arrays.sort(latencies);
+        return latencies;
+    }
+
+    private void append(Runnable onAnswer) {
         byte[] record = cycle.get(next);
         next = (next + 1) % cycle.size();
         writer.append(record, failed -> {
             if (failed != null) {
                 failure = failed;
             }
-            answered.release();
+            onAnswer.run();
         });
     }
 

@@ -10,6 +10,7 @@ import io.quorate.client.QuorateClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -17,40 +18,52 @@ import org.jspecify.annotations.Nullable;
  * Quorate's nodes and producer with their default settings. The launcher may be that of another build. Compression is
  * off, as it is in Kafka's producer: the load repeats one record, which would shrink to almost nothing.
  */
-record QuorateContender(Path launcher) implements Contender {
+record QuorateContender(Path launcher, int basePort) implements Contender {
     @Override
     public List<String> prepare(int node, Path directory) {
         return List.of(
                 launcher.toString(),
                 "server",
                 "--set=cluster.id=comparison",
-                "--set=cluster.nodes=" + Contender.peers(),
+                "--set=cluster.nodes=" + peers(),
                 "--set=node.id=" + node,
-                "--set=client.listen=" + Contender.clientAddress(node),
+                "--set=client.listen=" + clientAddress(node),
                 "--set=data.dir=" + directory.resolve("data"));
     }
 
     @Override
-    public Client connect() {
+    public Client connect(String topic, int partitions) {
         QuorateClient client = QuorateClient.connect(clientConfig());
-        client.admin().createTopic(TOPIC, 1, NODES);
-        return new Connected(client, client.producer(TOPIC, ProducerConfig.DEFAULT.withCompression(Compression.NONE)));
+        client.admin().createTopic(topic, partitions, NODES);
+        return new Connected(
+                client,
+                client.producer(topic, ProducerConfig.DEFAULT.withCompression(Compression.NONE)),
+                topic,
+                partitions > 1,
+                new AtomicLong());
     }
 
-    static ClientConfig clientConfig() {
-        return new ClientConfig(
-                Contender.bootstrap(), Duration.ofMinutes(1), Duration.ofMillis(20), Duration.ofMillis(100));
+    ClientConfig clientConfig() {
+        return new ClientConfig(bootstrap(), Duration.ofMinutes(1), Duration.ofMillis(20), Duration.ofMillis(100));
     }
 
-    private record Connected(QuorateClient client, Producer producer) implements Client {
+    private record Connected(QuorateClient client, Producer producer, String topic, boolean keyed, AtomicLong keys)
+            implements Client {
         @Override
         public void append(byte[] record, Consumer<@Nullable Exception> done) {
-            producer.send(LogRecord.of(record), (result, failure) -> done.accept(failure));
+            producer.send(
+                    keyed ? LogRecord.of(Contender.key(keys.incrementAndGet()), record) : LogRecord.of(record),
+                    (result, failure) -> done.accept(failure));
         }
 
         @Override
         public int leader() {
-            return client.admin().describeTopic(TOPIC).partitions().get(0).leaderId();
+            return client.admin().describeTopic(topic).partitions().get(0).leaderId();
+        }
+
+        @Override
+        public void deleteTopic() {
+            client.admin().deleteTopic(topic);
         }
 
         @Override

@@ -44,8 +44,9 @@ final class Trial implements AutoCloseable {
             commands.add(new ProcessBuilder(contender.prepare(node, home))
                     .directory(home.toFile())
                     .redirectErrorStream(true)
-                    .redirectOutput(
-                            directory.resolveSibling("node-" + node + ".log").toFile()));
+                    .redirectOutput(directory
+                            .resolveSibling("node-" + (contender.basePort() + node) + ".log")
+                            .toFile()));
         }
         long start = System.nanoTime();
         for (ProcessBuilder command : commands) {
@@ -64,7 +65,7 @@ final class Trial implements AutoCloseable {
 
     Figures run(Contender contender) throws IOException, InterruptedException, ExecutionException {
         long start = start(contender);
-        try (Contender.Client client = contender.connect()) {
+        try (Contender.Client client = contender.connect("comparison", 1)) {
             Load load = new Load(client);
             load.latenciesMillis(Duration.ZERO);
             double startSeconds = (System.nanoTime() - start) / 1e9;

@@ -5,6 +5,7 @@
  * and {@code Load}. Each log is a {@code Contender}.
  *
  * <p>{@link io.quorate.benchmarks.peers.CodecComparison} compares the compression codecs on the same kind of cluster.
+ * {@link io.quorate.benchmarks.peers.PartitionComparison} compares the logs over many partitions.
  */
 @NullMarked
 package io.quorate.benchmarks.peers;

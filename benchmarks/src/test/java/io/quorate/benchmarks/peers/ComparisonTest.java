@@ -9,6 +9,7 @@ import io.quorate.benchmarks.peers.Trial.Figures;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -34,5 +35,18 @@ class ComparisonTest {
         Exception thrown = assertThrows(IllegalStateException.class, () -> load.recordsPerSecond(10, Duration.ZERO));
 
         assertSame(refusal, thrown.getCause());
+    }
+
+    @Test
+    @DisplayName("has a row for each percentile, and shows no figure of a log that has failed")
+    void percentiles() {
+        double[] latencies = IntStream.range(0, 200).asDoubleStream().toArray();
+
+        assertEquals(
+                List.of(
+                        "| 1,000 | 2,000 per second | p50, ms | 100.00 (100.00 to 100.00) | failed |",
+                        "| 1,000 | 2,000 per second | p99, ms | 198.00 (198.00 to 198.00) | failed |"),
+                PartitionComparison.rows(
+                        Workload.parse("steady:1000"), List.of(List.of(Workload.percentiles(latencies)), List.of())));
     }
 }

@@ -109,6 +109,9 @@ public final class BenchVerb extends ClientVerb {
             description = "Default: ${DEFAULT-VALUE}.")
     private Duration warmup;
 
+    @Option(names = "--keys", description = "Give each record another key. That spreads them evenly, in small batches.")
+    private boolean keyed;
+
     @Mixin
     private final PartitionOption partition = new PartitionOption();
 
@@ -210,7 +213,7 @@ public final class BenchVerb extends ClientVerb {
         if (rawDisk != null) {
             BenchDiskVerb.checkChunk(rawChunkBytes, "--raw-chunk-bytes");
         }
-        return new Load(rate, inFlight, records, duration.toNanos(), warmup.toNanos());
+        return new Load(rate, inFlight, records, duration.toNanos(), warmup.toNanos(), keyed);
     }
 
     private TopicInfo createIfMissing(QuorateClient client, String topic) {

@@ -7,6 +7,7 @@ import io.quorate.cli.base.Progress;
 import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.QuorateException;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -21,8 +22,9 @@ import java.util.concurrent.locks.LockSupport;
  * @param inFlight of the closed loop
  * @param records  number of measured records, without those of the warm-up; 0: no limit
  * @param runNanos duration after the warm-up; ignored if {@code records} is given
+ * @param keyed    whether each record has a key of its own
  */
-record Load(double rate, int inFlight, long records, long runNanos, long warmupNanos) {
+record Load(double rate, int inFlight, long records, long runNanos, long warmupNanos, boolean keyed) {
     private static final long PROGRESS_NANOS = 50_000_000L;
 
     /**
@@ -57,7 +59,7 @@ record Load(double rate, int inFlight, long records, long runNanos, long warmupN
         producer.flush();
     }
 
-    private static void send(
+    private void send(
             Producer producer, BenchRecord form, Measurement measurement, Semaphore slots, long sequence, long due) {
         Producer.Callback callback = (result, error) -> {
             if (error == null) {
@@ -68,7 +70,12 @@ record Load(double rate, int inFlight, long records, long runNanos, long warmupN
             slots.release();
         };
         try {
-            producer.send(LogRecord.of(form.encode(sequence)), callback);
+            byte[] value = form.encode(sequence);
+            producer.send(
+                    keyed
+                            ? LogRecord.of(Long.toString(sequence).getBytes(StandardCharsets.US_ASCII), value)
+                            : LogRecord.of(value),
+                    callback);
         } catch (QuorateException refused) {
             callback.onCompletion(null, refused);
         }

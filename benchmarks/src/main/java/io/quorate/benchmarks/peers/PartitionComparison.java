@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.benchmarks.peers;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Measures throughput and latency over few and many partitions. All clusters start and warm up once, then take short
+ * turns. {@code tools/compare --partitions} starts it.
+ *
+ * <p>Each workload has a topic of its own, which is deleted afterwards. So no log pays for the partitions of another
+ * workload. Clusters that wait are idle, not stopped: a stopped one would wake up with expired sessions and unfinished
+ * writes.
+ */
+public final class PartitionComparison {
+    /** A warm-up is as long as this many turns. */
+    private static final int WARM_UP_TURNS = 3;
+
+    /** These run first and are not measured, so that the JVMs have compiled the code for large and for small batches. */
+    private static final List<String> WARM_UPS = List.of("full:1", "full:100", "full:1");
+
+    private static final int QUIET_CHECK_MILLIS = 200;
+    private static final int MAX_QUIET_CHECKS = 10;
+
+    /** The waiting nodes count as quiet below this share of one core, all together. */
+    private static final double QUIET_CORES = 0.25;
+
+    private final Map<String, Contender> contenders;
+    private final Duration turn;
+    private int topics;
+
+    private PartitionComparison(Map<String, Contender> contenders, Duration turn) {
+        this.contenders = contenders;
+        this.turn = turn;
+    }
+
+    /** The arguments are the source tree, the directory, the rounds, the ms of a turn, the workloads, and the logs. */
+    public static void main(String[] arguments) throws IOException, InterruptedException, ExecutionException {
+        int rounds = Integer.parseInt(arguments[2]);
+        List<Workload> workloads =
+                Stream.of(arguments[4].split(",")).map(Workload::parse).toList();
+        Map<String, Contender> contenders = Comparison.contenders(
+                Path.of(arguments[0]), Stream.of(arguments).skip(5).toList());
+        Comparison.killNodesOnExit();
+        List<Trial> clusters = new ArrayList<>();
+        try {
+            for (Contender contender : contenders.values()) {
+                Trial cluster = new Trial(Path.of(arguments[1]));
+                clusters.add(cluster);
+                cluster.start(contender);
+            }
+            new PartitionComparison(contenders, Duration.ofMillis(Long.parseLong(arguments[3]))).run(workloads, rounds);
+        } finally {
+            for (Trial cluster : clusters) {
+                cluster.close();
+            }
+        }
+    }
+
+    private void run(List<Workload> workloads, int rounds) throws InterruptedException, ExecutionException {
+        for (String warmUp : WARM_UPS) {
+            measure(Workload.parse(warmUp), 0);
+        }
+        List<String> rows = new ArrayList<>();
+        for (Workload workload : workloads) {
+            rows.addAll(rows(workload, measure(workload, rounds)));
+        }
+        System.out.println("| partitions | load | figure | " + String.join(" | ", contenders.keySet()) + " |");
+        System.out.println("|---".repeat(3 + contenders.size()) + "|");
+        rows.forEach(System.out::println);
+    }
+
+    /** Returns the figures of each round, for each log. A log that has failed a record has none. */
+    private List<List<Map<String, Double>>> measure(Workload workload, int rounds)
+            throws InterruptedException, ExecutionException {
+        String topic = "comparison-" + ++topics;
+        List<Series> all = new ArrayList<>();
+        for (Map.Entry<String, Contender> contender : contenders.entrySet()) {
+            Series series = new Series(
+                    contender.getKey(), workload, contender.getValue().connect(topic, workload.partitions()));
+            all.add(series);
+            series.warmUp();
+        }
+        for (int round = 0; round < rounds; round++) {
+            for (Series series : all) {
+                awaitQuiet();
+                series.takeTurn();
+            }
+        }
+        for (Series series : all) {
+            series.client.deleteTopic();
+            series.client.close();
+        }
+        return all.stream().map(series -> series.rounds).toList();
+    }
+
+    /** Gives the last log a moment to finish its work in the background. */
+    private static void awaitQuiet() throws InterruptedException {
+        for (int check = 0; check < MAX_QUIET_CHECKS; check++) {
+            double before = CodecTrial.cpuSeconds(ProcessHandle.current().children());
+            TimeUnit.MILLISECONDS.sleep(QUIET_CHECK_MILLIS);
+            double used = CodecTrial.cpuSeconds(ProcessHandle.current().children()) - before;
+            if (used < QUIET_CORES * QUIET_CHECK_MILLIS / 1e3) {
+                return;
+            }
+        }
+    }
+
+    static List<String> rows(Workload workload, List<List<Map<String, Double>>> logs) {
+        String format = workload.pace() == Workload.Pace.FULL ? "%,.0f" : "%,.2f";
+        return logs.stream()
+                .flatMap(List::stream)
+                .flatMap(round -> round.keySet().stream())
+                .distinct()
+                .sorted()
+                .map(figure -> logs.stream()
+                        .map(rounds -> rounds.isEmpty()
+                                ? "failed"
+                                : Comparison.cell(rounds, round -> round.getOrDefault(figure, Double.NaN), format))
+                        .collect(Collectors.joining(" | ", "| " + workload.cells() + " | " + figure + " | ", " |")))
+                .toList();
+    }
+
+    /** The turns of one log under one workload. */
+    private final class Series {
+        private final String name;
+        private final Workload workload;
+        private final Contender.Client client;
+        private final Load load;
+        private final List<Map<String, Double>> rounds = new ArrayList<>();
+        private boolean failed;
+
+        private Series(String name, Workload workload, Contender.Client client) {
+            this.name = name;
+            this.workload = workload;
+            this.client = client;
+            this.load = new Load(client);
+        }
+
+        private void warmUp() throws InterruptedException {
+            // The first records wait for the leaders of the new topic, which must not use up the warm-up.
+            run(turn.dividedBy(4));
+            run(turn.multipliedBy(WARM_UP_TURNS));
+        }
+
+        private void takeTurn() throws InterruptedException {
+            run(turn.dividedBy(4));
+            Map<String, Double> figures = run(turn);
+            if (!failed) {
+                rounds.add(figures);
+                System.err.println(workload.cells() + " | " + name + ": " + figures);
+            }
+        }
+
+        private Map<String, Double> run(Duration length) throws InterruptedException {
+            try {
+                return failed ? Map.of() : workload.run(load, length);
+            } catch (IllegalStateException failure) {
+                System.err.println(
+                        workload.cells() + " | " + name + ": " + failure + ", caused by " + failure.getCause());
+                failed = true;
+                rounds.clear();
+                return Map.of();
+            }
+        }
+    }
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.benchmarks.peers;
+
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+
+/** A load of records of 1 KiB on a topic with this many partitions. */
+record Workload(Pace pace, int partitions) {
+    private static final int IN_FLIGHT = 1_000;
+    private static final int PER_SECOND = 2_000;
+
+    enum Pace {
+        FULL("1,000 in flight"),
+        STEADY("2,000 per second"),
+        SINGLE("one in flight");
+
+        private final String words;
+
+        Pace(String words) {
+            this.words = words;
+        }
+    }
+
+    /** Parses a name such as {@code full:100}. */
+    static Workload parse(String name) {
+        int colon = name.indexOf(':');
+        return new Workload(
+                Pace.valueOf(name.substring(0, colon).toUpperCase(Locale.ROOT)),
+                Integer.parseInt(name.substring(colon + 1)));
+    }
+
+    /** Returns the figures by their names. */
+    Map<String, Double> run(Load load, Duration length) throws InterruptedException {
+        return switch (pace) {
+            case FULL -> Map.of("records/s", load.recordsPerSecond(IN_FLIGHT, length));
+            case STEADY -> percentiles(load.latenciesMillis(PER_SECOND, length));
+            case SINGLE -> percentiles(load.latenciesMillis(length));
+        };
+    }
+
+    static Map<String, Double> percentiles(double[] ascending) {
+        return Map.of(
+                "p50, ms", ascending[ascending.length / 2], "p99, ms", ascending[(int) (ascending.length * 99L / 100)]);
+    }
+
+    /** The first two cells of its rows. */
+    String cells() {
+        return String.format(Locale.ROOT, "%,d | %s", partitions, pace.words);
+    }
+}
