@@ -9,7 +9,6 @@ import io.quorate.node.admission.KnownPeers;
 import io.quorate.node.admission.OwnStamps;
 import io.quorate.node.admission.PeerGuard;
 import io.quorate.node.api.ClusterView.SpaceLevel;
-import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.coordinator.CoordinatorReplica;
 import io.quorate.node.coordinator.TopicCatalog;
@@ -32,6 +31,7 @@ import io.quorate.node.metadata.Leaders;
 import io.quorate.node.metadata.MetadataService;
 import io.quorate.node.metadata.MetadataStateMachine;
 import io.quorate.node.metadata.Peers;
+import io.quorate.node.metadata.TopicName;
 import io.quorate.node.repair.NodeRepairs;
 import io.quorate.node.repair.ScrubPace;
 import io.quorate.node.repair.Scrubber;
@@ -45,6 +45,9 @@ import io.quorate.node.replica.TickedReplicas;
 import io.quorate.node.replica.TurnScheduler;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.security.runtime.AccessHistory;
+import io.quorate.node.security.runtime.LocalSecurity;
+import io.quorate.node.security.runtime.SecurityDuties;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.Membership;
 import io.quorate.raft.Prng;
@@ -112,6 +115,7 @@ final class AdmittedNode {
     private final Scrubber scrubber;
     private final ConsumerGroups groups;
     private final RequestRouter router;
+    private final SecurityDuties duties;
 
     private State state = State.ACTIVE;
     private long stampedNanos;
@@ -136,6 +140,7 @@ final class AdmittedNode {
             Peers peers,
             Contacts contacts,
             PeerGuard guard,
+            LocalSecurity security,
             Consumer<String> onEntriesMissing) {
         this.settings = settings;
         this.loop = loop;
@@ -154,6 +159,8 @@ final class AdmittedNode {
         earlier = EarlierLogs.find(seams.disk(), directory, directories);
         GroupLog registryLog = directories.openGroup(GroupName.METADATA.groupId());
 
+        AccessHistory history = AccessHistory.of(
+                registryLog, !settings.joins() && known.admission().getAsInt() == 0);
         time = ClusterClock.open(
                 loop,
                 seams.disk(),
@@ -227,7 +234,7 @@ final class AdmittedNode {
                 guard,
                 seams.transport()::requireFeatureLevel,
                 earlier,
-                () -> groups().onRegistryChanged());
+                this::afterRegistryChanged);
         metadata = openRegistry(context, registryLog, known, guard, seams.prng());
 
         all = new AllReplicas(metadata, replicas);
@@ -253,11 +260,14 @@ final class AdmittedNode {
                         scrubber,
                         journal.lag(),
                         time,
-                        guard::absence),
+                        guard::absence,
+                        security::view),
                 recorder,
                 time,
                 new ObservedRequests(loop.clock(), observer),
-                groups.api());
+                groups.api(),
+                security);
+        duties = security.begin(context, metadata, history, router::openAudit, seams.prng());
     }
 
     private MetadataService openRegistry(
@@ -294,8 +304,9 @@ final class AdmittedNode {
         return metadata;
     }
 
-    private ConsumerGroups groups() {
-        return groups;
+    private void afterRegistryChanged() {
+        groups.onRegistryChanged();
+        duties.onRegistryChanged();
     }
 
     MetadataStateMachine registry() {
@@ -325,6 +336,7 @@ final class AdmittedNode {
     void start() {
         metadata.begin();
         awaitCurrentRegistry();
+        duties.onRegistryChanged();
         journal.started(settings, diskId, metadata.replica(), replicas);
         ticks.start();
         timers.repeat(Job.HOUSEKEEPING, settings.housekeepingMillis(), () -> {
@@ -389,6 +401,7 @@ final class AdmittedNode {
     void stopTimers() {
         timers.stop();
         ticks.stop();
+        duties.stop();
     }
 
     private void close(Runnable onClosed) {
@@ -442,7 +455,7 @@ final class AdmittedNode {
     /** Passes a message to its replica. Returns false if the message is damaged or has no replica here. */
     boolean deliver(NodeId from, PeerMessage message) {
         if (message instanceof PeerMessage.Exchange exchange) {
-            return groups.deliver(from, exchange);
+            return duties.deliver(from, exchange) || groups.deliver(from, exchange);
         }
         if (message instanceof PeerMessage.Unreadable unreadable) {
             return all.stepUnreadable(from, unreadable);
@@ -486,8 +499,10 @@ final class AdmittedNode {
             });
             metadata.keepUp();
         } else {
-            registry().topic(GroupApi.TOPIC).ifPresent(topic -> topic.partitions()
-                    .forEach(partition -> replicas.driveGrowth(partition.groupId())));
+            for (String internal : TopicName.INTERNAL) {
+                registry().topic(internal).ifPresent(topic -> topic.partitions()
+                        .forEach(partition -> replicas.driveGrowth(partition.groupId())));
+            }
         }
     }
 

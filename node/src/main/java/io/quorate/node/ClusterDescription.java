@@ -15,6 +15,8 @@ import io.quorate.node.metadata.NodeRecord;
 import io.quorate.node.metadata.Peers;
 import io.quorate.node.metadata.TopicState;
 import io.quorate.node.repair.Scrubber;
+import io.quorate.node.security.AuditEvent;
+import io.quorate.node.security.runtime.AuditQueue;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Builds this node's {@link ClusterView}. Event loop only. */
 final class ClusterDescription {
@@ -35,6 +38,7 @@ final class ClusterDescription {
     private final FollowerLag lag;
     private final ClusterClock time;
     private final Function<NodeId, Optional<Absence>> absences;
+    private final Supplier<ClusterView.SecurityView> security;
 
     /** @param absences says why a node is not admitted; empty if it is admitted or has sent no status */
     ClusterDescription(
@@ -47,7 +51,8 @@ final class ClusterDescription {
             Scrubber scrubber,
             FollowerLag lag,
             ClusterClock time,
-            Function<NodeId, Optional<Absence>> absences) {
+            Function<NodeId, Optional<Absence>> absences,
+            Supplier<ClusterView.SecurityView> security) {
         this.settings = settings;
         this.metadata = metadata;
         this.replicas = replicas;
@@ -58,6 +63,7 @@ final class ClusterDescription {
         this.lag = lag;
         this.time = time;
         this.absences = absences;
+        this.security = security;
     }
 
     ClusterView view() {
@@ -93,7 +99,8 @@ final class ClusterDescription {
                 settings.maxBatchBytes(),
                 metadata.registry().featureLevel(),
                 Optional.of(time.view()),
-                internalTopics);
+                internalTopics,
+                security.get());
     }
 
     private String peerAddress(NodeId node) {
@@ -167,6 +174,10 @@ final class ClusterDescription {
 
     /** Returns the size of the largest batch that the topic accepts, in bytes. */
     static int maxBatchBytes(NodeSettings settings, TopicState topic) {
+        if (topic.name().equals(AuditEvent.TOPIC)) {
+            // A low limit for clients must not silence the audit log.
+            return AuditQueue.MAX_BATCH_BYTES;
+        }
         int ofTopic = topic.settings().maxBatchBytes();
         return ofTopic == 0 ? settings.maxBatchBytes() : Math.min(ofTopic, settings.maxTopicBatchBytes());
     }

@@ -8,6 +8,8 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.group.ReplicaObserver;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.Transport;
+import io.quorate.node.security.Security;
+import io.quorate.node.security.SecuritySetup;
 import io.quorate.raft.Prng;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
@@ -54,13 +56,19 @@ public final class NodeRuntime {
 
     private final NodeSettings settings;
     private final Seams seams;
+    private final SecuritySetup setup;
 
     /** Null until {@link #start} has read the data directory. */
     private @Nullable StartedNode started;
 
     public NodeRuntime(NodeSettings settings, Seams seams) {
+        this(settings, seams, SecuritySetup.NONE);
+    }
+
+    public NodeRuntime(NodeSettings settings, Seams seams, SecuritySetup setup) {
         this.settings = settings;
         this.seams = seams;
+        this.setup = setup;
         if (!settings.peerAddresses().containsKey(settings.nodeId())) {
             throw new IllegalArgumentException(
                     "node " + settings.nodeId().value() + " is not among the nodes of the cluster: "
@@ -83,7 +91,7 @@ public final class NodeRuntime {
                 seams.prng().nextLong());
         try {
             // Assigned first, because the transport may ask for the disk id while it starts.
-            started = new StartedNode(settings, seams, directory);
+            started = new StartedNode(settings, seams, setup, directory);
             started.start();
         } catch (RuntimeException e) {
             unlock(directory);
@@ -94,6 +102,11 @@ public final class NodeRuntime {
     /** Returns the API for clients, which is the same object until the node stops. Call {@link #start} first. */
     public NodeApi api() {
         return started().api();
+    }
+
+    /** Returns the users and rights, as one object until the node stops. Call {@link #start} first. */
+    public Security security() {
+        return started().security();
     }
 
     /** Returns this node's disk id. A wiped disk gets a new one. Call {@link #start} first. */

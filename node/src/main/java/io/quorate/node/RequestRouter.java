@@ -34,6 +34,8 @@ import io.quorate.node.metadata.TopicState;
 import io.quorate.node.partition.PartitionRefusals;
 import io.quorate.node.partition.PartitionReplica;
 import io.quorate.node.seam.GuardedLoop;
+import io.quorate.node.security.AuditEvent;
+import io.quorate.node.security.Security;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.NodeId;
@@ -64,6 +66,7 @@ final class RequestRouter implements NodeApi {
     private final ClusterClock time;
     private final ObservedRequests requests;
     private final GroupApi consumerGroups;
+    private final Security security;
     private boolean shuttingDown;
 
     RequestRouter(
@@ -76,7 +79,8 @@ final class RequestRouter implements NodeApi {
             FlightRecorder recorder,
             ClusterClock time,
             ObservedRequests requests,
-            GroupApi consumerGroups) {
+            GroupApi consumerGroups,
+            Security security) {
         this.loop = loop;
         this.self = self;
         this.metadata = metadata;
@@ -87,6 +91,7 @@ final class RequestRouter implements NodeApi {
         this.time = time;
         this.requests = requests;
         this.consumerGroups = consumerGroups;
+        this.security = security;
     }
 
     /** From now on, requests about topics and changes of the cluster are refused. */
@@ -96,7 +101,13 @@ final class RequestRouter implements NodeApi {
 
     @Override
     public Result<AppendTarget> openAppend(TopicPartition partition, OptionalLong generation) {
-        return requests.answered(guarded(() -> withReplica(partition, replica -> openObserved(replica, generation))));
+        return requests.answered(guarded(() -> withWritable(partition, replica -> openObserved(replica, generation))));
+    }
+
+    /** Opens a partition of the audit log for the nodes' own events. */
+    Result<AppendTarget> openAudit(int partition) {
+        return withReplica(
+                new TopicPartition(AuditEvent.TOPIC, partition), replica -> replica.openAppend(OptionalLong.empty()));
     }
 
     private Result<AppendTarget> openObserved(PartitionReplica replica, OptionalLong generation) {
@@ -138,7 +149,7 @@ final class RequestRouter implements NodeApi {
     @Override
     public void trim(TopicPartition partition, long offset, Consumer<Result<Marks>> answer) {
         ask(
-                findReplica(partition),
+                guarded(() -> withWritable(partition, Result.Ok::new)),
                 answer,
                 replica -> replica.run(asked -> asked.trim(offset, marks -> tell(answer, marks))));
     }
@@ -305,7 +316,16 @@ final class RequestRouter implements NodeApi {
 
     @Override
     public boolean isReady() {
-        return !shuttingDown && !loop.halted() && metadata.isRecovered() && metadata.knowsLeader();
+        return !shuttingDown
+                && !loop.halted()
+                && metadata.isRecovered()
+                && metadata.knowsLeader()
+                && security.whyStale().isEmpty();
+    }
+
+    private <T> Result<T> withWritable(TopicPartition partition, Function<PartitionReplica, Result<T>> request) {
+        Optional<Refusal> readOnly = TopicName.checkNotAudit(partition.topic());
+        return readOnly.isPresent() ? new Result.Refused<>(readOnly.get()) : withReplica(partition, request);
     }
 
     private <T> Result<T> withReplica(TopicPartition partition, Function<PartitionReplica, Result<T>> request) {

@@ -28,6 +28,9 @@ import io.quorate.node.metadata.Peers;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
+import io.quorate.node.security.Security;
+import io.quorate.node.security.SecuritySetup;
+import io.quorate.node.security.runtime.LocalSecurity;
 import io.quorate.raft.log.NodeId;
 import java.util.Collections;
 import java.util.List;
@@ -66,6 +69,7 @@ final class StartedNode implements Transport.Receiver {
     private final Contacts contacts;
     private final PeerGuard guard;
     private final MutualTrust trust;
+    private final LocalSecurity security;
     private final SwitchableApi api;
     private Candidacy candidacy;
 
@@ -79,7 +83,7 @@ final class StartedNode implements Transport.Receiver {
     private boolean stopping;
 
     /** Reads the file of known peers. Blocks. */
-    StartedNode(NodeSettings settings, Seams seams, DataDirectory directory) {
+    StartedNode(NodeSettings settings, Seams seams, SecuritySetup setup, DataDirectory directory) {
         this.settings = settings;
         this.seams = seams;
         this.directory = directory;
@@ -113,6 +117,7 @@ final class StartedNode implements Transport.Receiver {
                 seams.transport()::send);
         candidacy = known.admission().isPresent() ? newRecognition() : newAdmission();
         trust = new MutualTrust(self, loop.clock(), guard::isStranger, peers::isUp);
+        security = new LocalSecurity(self, loop, setup);
         api = new SwitchableApi(unadmittedApi());
     }
 
@@ -160,6 +165,10 @@ final class StartedNode implements Transport.Receiver {
         return api;
     }
 
+    Security security() {
+        return security;
+    }
+
     DataDirectory directory() {
         return directory;
     }
@@ -180,6 +189,10 @@ final class StartedNode implements Transport.Receiver {
             timers.repeat(Job.GOSSIP, Gossip.COMPLETE_EVERY_MILLIS, this::gossip);
             seams.transport().start(this);
             contacts.reachKnown();
+            // A closed node refuses clients in its first moments, which deserves no warning.
+            if (security.whyStale().isEmpty()) {
+                security.logWarnings();
+            }
         } catch (RuntimeException e) {
             beginStopping();
             throw e;
@@ -239,6 +252,7 @@ final class StartedNode implements Transport.Receiver {
         return new UnadmittedNode(
                 settings,
                 peers,
+                security::view,
                 () -> trust.whyTurnedAway().orElseGet(candidacy::waitsFor),
                 () -> trust.whyTurnedAway().isPresent() || candidacy.isBarred());
     }
@@ -264,6 +278,7 @@ final class StartedNode implements Transport.Receiver {
                     peers,
                     contacts,
                     guard,
+                    security,
                     this::onEntriesMissing);
             // Assigned first, because the contacts read the registry through this field while the node starts.
             admitted = node;
@@ -276,7 +291,7 @@ final class StartedNode implements Transport.Receiver {
             String why =
                     "node " + settings.nodeId().value() + " cannot start yet and will retry: " + shortage.getMessage();
             LOG.warn("{}", why);
-            api.switchTo(new UnadmittedNode(settings, peers, () -> why, () -> false));
+            api.switchTo(new UnadmittedNode(settings, peers, security::view, () -> why, () -> false));
             timers.schedule(Job.OPEN_RETRY, OPEN_RETRY_MILLIS, () -> openReplicas(this::gossip));
             return;
         }
@@ -352,7 +367,7 @@ final class StartedNode implements Transport.Receiver {
         whyIsolated = why;
         if (why.isPresent()) {
             LOG.error("{}", why.get());
-            api.switchTo(new UnadmittedNode(settings, peers, why::get, () -> true));
+            api.switchTo(new UnadmittedNode(settings, peers, security::view, why::get, () -> true));
         } else {
             LOG.info("node {} can work with a majority again", settings.nodeId().value());
             api.switchTo(node.api());
@@ -363,6 +378,7 @@ final class StartedNode implements Transport.Receiver {
 
     private void gossip() {
         records.retry();
+        security.logWarnings();
         AdmittedNode node = active();
         if (node != null) {
             node.gossipAndReconcile();

@@ -36,6 +36,7 @@ final class UnadmittedNode implements NodeApi {
 
     private final NodeSettings settings;
     private final Peers peers;
+    private final Supplier<ClusterView.SecurityView> security;
     private final Supplier<String> why;
     private final BooleanSupplier barred;
 
@@ -43,9 +44,15 @@ final class UnadmittedNode implements NodeApi {
      * @param why a message with the cause and the cure
      * @param barred whether an operator must act, because waiting will not help
      */
-    UnadmittedNode(NodeSettings settings, Peers peers, Supplier<String> why, BooleanSupplier barred) {
+    UnadmittedNode(
+            NodeSettings settings,
+            Peers peers,
+            Supplier<ClusterView.SecurityView> security,
+            Supplier<String> why,
+            BooleanSupplier barred) {
         this.settings = settings;
         this.peers = peers;
+        this.security = security;
         this.why = why;
         this.barred = barred;
     }
@@ -154,15 +161,16 @@ final class UnadmittedNode implements NodeApi {
                 settings.peerAddresses().keySet().stream().map(NodeId::value).toList(),
                 why.get());
         return new ClusterView(
-                settings.clusterId(),
-                settings.nodeId().value(),
-                nodes,
-                metadata,
-                List.of(),
-                List.of(),
-                new ClusterView.DiskView(0, false, ClusterView.SpaceLevel.PLENTY, -1),
-                ClusterView.ScrubView.OFF,
-                settings.maxBatchBytes());
+                        settings.clusterId(),
+                        settings.nodeId().value(),
+                        nodes,
+                        metadata,
+                        List.of(),
+                        List.of(),
+                        new ClusterView.DiskView(0, false, ClusterView.SpaceLevel.PLENTY, -1),
+                        ClusterView.ScrubView.OFF,
+                        settings.maxBatchBytes())
+                .with(security.get());
     }
 
     @Override

@@ -12,6 +12,7 @@ import java.util.OptionalLong;
  * @param featureLevel features up to this level are on
  * @param clock the clock of the reporting node; empty if that node is not admitted
  * @param internalTopics the topics that the cluster keeps for itself; they are not among {@code topics}
+ * @param security how the reporting node is protected
  */
 public record ClusterView(
         String clusterId,
@@ -25,7 +26,8 @@ public record ClusterView(
         int maxBatchBytes,
         int featureLevel,
         Optional<ClockView> clock,
-        List<TopicView> internalTopics) {
+        List<TopicView> internalTopics,
+        SecurityView security) {
     public ClusterView {
         nodes = List.copyOf(nodes);
         topics = List.copyOf(topics);
@@ -33,7 +35,7 @@ public record ClusterView(
         internalTopics = List.copyOf(internalTopics);
     }
 
-    /** Creates a view without internal topics. */
+    /** Creates the view of an open node without internal topics. */
     public ClusterView(
             String clusterId,
             int nodeId,
@@ -58,7 +60,8 @@ public record ClusterView(
                 maxBatchBytes,
                 featureLevel,
                 clock,
-                List.of());
+                List.of(),
+                SecurityView.OPEN_ON_LOOPBACK);
     }
 
     /** Creates a view with feature level 0 and no clock. */
@@ -73,6 +76,23 @@ public record ClusterView(
             ScrubView scrub,
             int maxBatchBytes) {
         this(clusterId, nodeId, nodes, metadata, topics, localGroups, disk, scrub, maxBatchBytes, 0, Optional.empty());
+    }
+
+    public ClusterView with(SecurityView other) {
+        return new ClusterView(
+                clusterId,
+                nodeId,
+                nodes,
+                metadata,
+                topics,
+                localGroups,
+                disk,
+                scrub,
+                maxBatchBytes,
+                featureLevel,
+                clock,
+                internalTopics,
+                other);
     }
 
     /**
@@ -185,6 +205,29 @@ public record ClusterView(
         public boolean exposedWithoutTls() {
             return beyondLoopback && !tlsMode.equals("require");
         }
+    }
+
+    /**
+     * How the reporting node is protected.
+     *
+     * @param mode empty while the node does not know it
+     * @param stale whether the node refuses clients, because its users and rights may be out of date
+     * @param revision counts the changes of users and rights that the node has applied
+     * @param auditWaiting audit events that the node has not stored yet
+     * @param auditDropped audit events that the node has dropped since its start
+     * @param warnings problems and their cures
+     */
+    public record SecurityView(
+            Optional<SecurityMode> mode,
+            PortsView ports,
+            boolean exposedWithoutLogin,
+            boolean stale,
+            long revision,
+            long auditWaiting,
+            long auditDropped,
+            List<String> warnings) {
+        public static final SecurityView OPEN_ON_LOOPBACK = new SecurityView(
+                Optional.of(SecurityMode.OFF), PortsView.PLAIN_ON_LOOPBACK, false, false, 0, 0, 0, List.of());
     }
 
     public enum SpaceLevel {

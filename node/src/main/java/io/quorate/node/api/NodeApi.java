@@ -119,6 +119,6 @@ public interface NodeApi {
     /** Returns the cluster's time in ms since 1970, for records that arrive without a timestamp. */
     long timeMillis();
 
-    /** Whether this node can serve clients: its registry is recovered and it knows the metadata leader. */
+    /** Whether this node can serve clients: it knows the registry, its leader and the current rights. */
     boolean isReady();
 }

@@ -2,6 +2,7 @@
 package io.quorate.node.metadata;
 
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.security.AccessChange;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
 
@@ -40,6 +41,9 @@ public sealed interface Change {
 
     /** Switches on the features up to this level. All members must know them. */
     record RaiseFeatureLevel(int level) implements Change {}
+
+    /** Changes users, tokens, rules, quotas or the security mode. */
+    record Access(AccessChange change) implements Change {}
 
     /**
      * @param settings a value of 0 means the cluster's default

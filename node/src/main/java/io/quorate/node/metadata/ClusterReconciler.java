@@ -2,7 +2,6 @@
 package io.quorate.node.metadata;
 
 import io.quorate.node.api.ClusterChange;
-import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.group.MemberId;
@@ -88,7 +87,7 @@ final class ClusterReconciler {
         register();
         admitAddedNodes();
         settle();
-        registry.topic(GroupApi.TOPIC).ifPresent(this::resize);
+        TopicName.INTERNAL.forEach(name -> registry.topic(name).ifPresent(this::resize));
         drain();
         rebalance();
         changeMembers();

@@ -15,6 +15,7 @@ import io.quorate.internal.v1.RaiseFeatureLevelCommand;
 import io.quorate.internal.v1.SettlePartitionCommand;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.group.UnreadableLogException;
+import io.quorate.node.security.AccessCodec;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import java.io.IOException;
@@ -60,6 +61,8 @@ public final class MetadataCodec {
             alter.settings().retentionMillis().ifPresent(alteration::setRetentionMs);
             alter.settings().retentionBytes().ifPresent(alteration::setRetentionBytes);
             builder.setAlterTopic(alteration);
+        } else if (change instanceof Change.Access access) {
+            builder.setAccess(AccessCodec.encode(access.change()));
         }
         encodeMembers(change, builder);
         return Payload.wrap(builder.build().toByteArray());
@@ -146,6 +149,7 @@ public final class MetadataCodec {
                         command.getSettlePartition().getPlacement());
             case RAISE_FEATURE_LEVEL ->
                 new Change.RaiseFeatureLevel(command.getRaiseFeatureLevel().getLevel());
+            case ACCESS -> new Change.Access(AccessCodec.decode(command.getAccess()));
             case CREATE_TOPIC ->
                 new Change.CreateTopic(
                         command.getCreateTopic().getTopic(),

@@ -20,6 +20,7 @@ import io.quorate.node.replica.ReplicaListener;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.security.AccessChange;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.Prng;
 import io.quorate.raft.Proposal;
@@ -192,7 +193,7 @@ public final class MetadataService implements ReplicaListener {
             String topic, int partitions, int replicationFactor, TopicSettings settings, Consumer<Outcome> answer) {
         int nodes = reconciler.holders().size();
         int copies = replicationFactor != 0 ? replicationFactor : MetadataLimits.defaultReplicationFactor(nodes);
-        TopicName.check(topic)
+        TopicName.checkChangeable(topic)
                 .or(() -> checkReplicationFactor(copies))
                 .ifPresentOrElse(
                         invalid -> answer.accept(new Outcome.Refused(invalid)),
@@ -201,8 +202,13 @@ public final class MetadataService implements ReplicaListener {
 
     /** Creates the internal topic of the consumer groups. Only if that feature is on. */
     public void createGroupsTopic(int partitions, Consumer<Outcome> answer) {
+        createInternalTopic(GroupApi.TOPIC, partitions, TopicSettings.DEFAULT, answer);
+    }
+
+    /** Creates a topic whose replication follows the size of the cluster. Only if its feature is on. */
+    public void createInternalTopic(String topic, int partitions, TopicSettings settings, Consumer<Outcome> answer) {
         int copies = MetadataLimits.groupsReplicationFactor(reconciler.holders().size());
-        create(GroupApi.TOPIC, partitions, copies, TopicSettings.DEFAULT, answer);
+        create(topic, partitions, copies, settings, answer);
     }
 
     private void create(String topic, int partitions, int copies, TopicSettings settings, Consumer<Outcome> answer) {
@@ -233,7 +239,7 @@ public final class MetadataService implements ReplicaListener {
      */
     public void alterTopic(
             String topic, long groupId, TopicSettings.Change settings, int partitions, Consumer<Outcome> answer) {
-        Optional<Refusal> refusal = TopicName.check(topic)
+        Optional<Refusal> refusal = TopicName.checkChangeable(topic)
                 .or(() -> checkMaxBatchBytes(settings.maxBatchBytes().orElse(0)))
                 .or(() -> partitions == 0 ? Optional.empty() : checkAtLeastOne(partitions))
                 .or(this::whyNotLeading)
@@ -276,7 +282,7 @@ public final class MetadataService implements ReplicaListener {
 
     /** @param groupId the expected group id of partition 0; 0 matches any */
     public void deleteTopic(String topic, long groupId, Consumer<Outcome> answer) {
-        Optional<Refusal> refusal = TopicName.check(topic).or(this::whyNotLeading);
+        Optional<Refusal> refusal = TopicName.checkChangeable(topic).or(this::whyNotLeading);
         if (refusal.isPresent()) {
             answer.accept(new Outcome.Refused(refusal.get()));
         } else {
@@ -340,6 +346,15 @@ public final class MetadataService implements ReplicaListener {
                     refused,
                     () -> reconciler.change(change, refused, accepted -> answer.accept(new Result.Ok<>(accepted))));
         }
+    }
+
+    /** Changes users, tokens, rules, quotas or the security mode. */
+    public void changeAccess(AccessChange change, Consumer<Outcome> answer) {
+        whyNotLeading()
+                .or(() -> AccessConditions.whyNotNow(change, machine, peers))
+                .ifPresentOrElse(
+                        why -> answer.accept(new Outcome.Refused(why)),
+                        () -> propose(new Change.Access(change), answer));
     }
 
     private void propose(Change change, Consumer<Outcome> answer) {

@@ -11,6 +11,8 @@ import io.quorate.node.group.MemberId;
 import io.quorate.node.group.StateMachine;
 import io.quorate.node.group.UnreadableLogException;
 import io.quorate.node.partition.PartitionRefusals;
+import io.quorate.node.security.AccessChange;
+import io.quorate.node.security.AccessState;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
@@ -25,7 +27,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The registry of nodes, topics, partitions and placements. Its state depends only on the metadata group's log.
+ * The registry of nodes, topics, placements and users. Its state depends only on the metadata group's log.
  *
  * <p>Invariant: each new partition gets a higher group id, so no id is used twice.
  */
@@ -42,6 +44,7 @@ public final class MetadataStateMachine implements StateMachine {
     private final NodeTable nodes = new NodeTable();
     private final FeatureLevel featureLevel = new FeatureLevel();
     private final SortedMap<String, TopicState> topics = new TreeMap<>();
+    private AccessState access = new AccessState();
     private long nextGroupId = 1;
     private int partitions;
 
@@ -57,6 +60,11 @@ public final class MetadataStateMachine implements StateMachine {
     /** Features up to this level are on. */
     public int featureLevel() {
         return featureLevel.value();
+    }
+
+    /** Returns the users and their rights. A snapshot replaces the object. */
+    public AccessState access() {
+        return access;
     }
 
     /** Returns a live view of the features that are on. */
@@ -182,7 +190,8 @@ public final class MetadataStateMachine implements StateMachine {
         int level = featureLevel.value();
         List<NodeRecord> allNodes = List.copyOf(nodes.view().values());
         List<TopicState> allTopics = List.copyOf(topics.values());
-        return () -> RegistryCodec.encode(next, level, allNodes, allTopics);
+        AccessState.Image image = access.image();
+        return () -> RegistryCodec.encode(next, level, allNodes, allTopics, image);
     }
 
     @Override
@@ -191,6 +200,7 @@ public final class MetadataStateMachine implements StateMachine {
         List<TopicState> before = List.copyOf(topics.values());
         nodes.restore(registry.nodes());
         featureLevel.restore(registry.featureLevel());
+        access = registry.access();
         topics.clear();
         registry.topics().forEach(topic -> topics.put(topic.name(), topic));
         nextGroupId = registry.nextGroupId();
@@ -233,6 +243,9 @@ public final class MetadataStateMachine implements StateMachine {
         if (change instanceof Change.RaiseFeatureLevel raise) {
             return featureLevel.raise(raise);
         }
+        if (change instanceof Change.Access security) {
+            return changeAccess(security.change());
+        }
         if (change instanceof Change.CreateTopic create) {
             return create(create);
         }
@@ -240,6 +253,13 @@ public final class MetadataStateMachine implements StateMachine {
             return alter(alter);
         }
         return delete((Change.DeleteTopic) change);
+    }
+
+    private Outcome changeAccess(AccessChange change) {
+        Result<Integer> result = access.apply(change);
+        return result instanceof Result.Refused<Integer> refused
+                ? new Outcome.Refused(refused.refusal())
+                : new Outcome.AccessChanged(((Result.Ok<Integer>) result).value());
     }
 
     private Outcome admit(Change.AdmitNode admit) {

@@ -14,6 +14,9 @@ public sealed interface Outcome {
     /** @param level the feature level after the change */
     record FeaturesOn(int level) implements Outcome {}
 
+    /** @param things how many users, tokens or rules were changed */
+    record AccessChanged(int things) implements Outcome {}
+
     /** Nothing was changed. */
     record Refused(Refusal refusal) implements Outcome {}
 }

@@ -10,6 +10,8 @@ import io.quorate.internal.v1.RegisteredPartition;
 import io.quorate.internal.v1.RegisteredTopic;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.group.UnreadableLogException;
+import io.quorate.node.security.AccessCodec;
+import io.quorate.node.security.AccessState;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import java.io.IOException;
@@ -25,20 +27,31 @@ final class RegistryCodec {
     /** Written once the feature level is above 0. */
     private static final int VERSION_WITH_LEVEL = 3;
 
+    /** Written once security was used. A release that skipped that part would open the cluster to everybody. */
+    private static final int VERSION_WITH_ACCESS = 4;
+
     /** Only read. It has no node states and no moves: all nodes are active, and all partitions have their founders. */
     private static final int VERSION_WITHOUT_MEMBERS = 1;
 
     /** The contents of a snapshot. */
-    record Registry(long nextGroupId, int featureLevel, List<NodeRecord> nodes, List<TopicState> topics) {}
+    record Registry(
+            long nextGroupId, int featureLevel, List<NodeRecord> nodes, List<TopicState> topics, AccessState access) {}
 
     private RegistryCodec() {}
 
     static Payload encode(
-            long nextGroupId, int featureLevel, Collection<NodeRecord> nodes, Collection<TopicState> topics) {
+            long nextGroupId,
+            int featureLevel,
+            Collection<NodeRecord> nodes,
+            Collection<TopicState> topics,
+            AccessState.Image access) {
         MetadataState.Builder state = MetadataState.newBuilder()
                 .setVersion(featureLevel == 0 ? VERSION : VERSION_WITH_LEVEL)
                 .setFeatureLevel(featureLevel)
                 .setNextGroupId(nextGroupId);
+        if (access.revision() > 0) {
+            state.setVersion(VERSION_WITH_ACCESS).setAccess(AccessCodec.encode(access));
+        }
         for (NodeRecord node : nodes) {
             state.addNodes(RegisteredNode.newBuilder()
                     .setNodeId(node.node().value())
@@ -91,9 +104,9 @@ final class RegistryCodec {
         } catch (IOException impossible) {
             throw new IllegalStateException("reading from an array", impossible);
         }
-        if (state.getVersion() < VERSION_WITHOUT_MEMBERS || state.getVersion() > VERSION_WITH_LEVEL) {
+        if (state.getVersion() < VERSION_WITHOUT_MEMBERS || state.getVersion() > VERSION_WITH_ACCESS) {
             throw new IllegalArgumentException("a registry of version " + Integer.toUnsignedString(state.getVersion())
-                    + ", this release knows " + VERSION_WITH_LEVEL + "; a newer one wrote it");
+                    + ", this release knows " + VERSION_WITH_ACCESS + "; a newer one wrote it");
         }
         FeatureLevel.check(state.getFeatureLevel());
         List<NodeRecord> nodes = new ArrayList<>(state.getNodesCount());
@@ -110,7 +123,9 @@ final class RegistryCodec {
         for (RegisteredTopic topic : state.getTopicsList()) {
             topics.add(decode(topic));
         }
-        return new Registry(state.getNextGroupId(), state.getFeatureLevel(), nodes, topics);
+        AccessState access =
+                state.hasAccess() ? new AccessState(AccessCodec.decode(state.getAccess())) : new AccessState();
+        return new Registry(state.getNextGroupId(), state.getFeatureLevel(), nodes, topics, access);
     }
 
     private static TopicState decode(RegisteredTopic topic) {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.metadata;
 
-import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
@@ -128,7 +127,7 @@ public record TopicState(String name, int replicationFactor, TopicSettings setti
 
     /** Whether the cluster keeps this topic for itself. */
     public boolean isInternal() {
-        return name.equals(GroupApi.TOPIC);
+        return TopicName.isInternal(name);
     }
 
     /** Returns the partition with this number, or refuses with UNKNOWN_PARTITION. */

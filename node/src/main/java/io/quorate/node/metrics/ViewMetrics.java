@@ -11,7 +11,7 @@ import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.NodeView;
 import io.quorate.node.api.ClusterView.ReplicaRole;
 import io.quorate.node.api.ClusterView.SpaceLevel;
-import io.quorate.node.api.GroupApi;
+import io.quorate.node.metadata.TopicName;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -52,6 +52,7 @@ final class ViewMetrics {
         addFollowers(all, view);
         addTopics(all, view);
         addDisk(all, view.disk());
+        all.addAll(SecurityMetrics.of(view.security()));
         view.clock()
                 .ifPresent(clock -> all.add(gauge(
                         "quorate_clock_ahead_seconds",
@@ -119,7 +120,7 @@ final class ViewMetrics {
                 .limit(MAX_TOPICS)
                 .toList();
         for (GroupView group : view.localGroups()) {
-            if (group.role() == ReplicaRole.LEADER && !group.topic().equals(GroupApi.TOPIC)) {
+            if (group.role() == ReplicaRole.LEADER && !TopicName.isInternal(group.topic())) {
                 String topic = named.contains(group.topic()) ? group.topic() : OTHER_TOPICS;
                 led.merge(Labels.of("topic", topic), 1.0, Double::sum);
                 next.merge(Labels.of("topic", topic), (double) group.highWatermark(), Double::sum);

@@ -11,6 +11,7 @@ import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.ScrubView;
 import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.ClusterView.TopicView;
+import io.quorate.node.security.AccessMessages;
 import io.quorate.v1.Clock;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Disk;
@@ -18,6 +19,7 @@ import io.quorate.v1.DiskSpace;
 import io.quorate.v1.FollowerProgress;
 import io.quorate.v1.Group;
 import io.quorate.v1.Node;
+import io.quorate.v1.NodeSecurity;
 import io.quorate.v1.NodeStanding;
 import io.quorate.v1.NodeState;
 import io.quorate.v1.Partition;
@@ -37,6 +39,7 @@ final class ViewCodec {
                 .setMetadata(toProto(view.metadata()))
                 .setDisk(toProto(view.disk()))
                 .setScrub(toProto(view.scrub()))
+                .setSecurity(toProto(view.security()))
                 .setVersion(version)
                 .setMaxBatchBytes(view.maxBatchBytes())
                 .setFeatureLevel(view.featureLevel());
@@ -93,6 +96,23 @@ final class ViewCodec {
         view.lastContactMillis().ifPresent(node::setLastContactMs);
         view.featureLevel().ifPresent(node::setFeatureLevel);
         return node.build();
+    }
+
+    private static NodeSecurity toProto(ClusterView.SecurityView view) {
+        ClusterView.PortsView ports = view.ports();
+        NodeSecurity.Builder security = NodeSecurity.newBuilder()
+                .setTlsMode(ports.tlsMode())
+                .setTlsProvider(ports.tlsProvider())
+                .setExposedWithoutTls(ports.exposedWithoutTls())
+                .setExposedWithoutLogin(view.exposedWithoutLogin())
+                .setPlainConnections(ports.plainConnections())
+                .setTlsConnections(ports.tlsConnections())
+                .setStale(view.stale())
+                .setRevision(view.revision())
+                .addAllWarnings(view.warnings());
+        view.mode().map(AccessMessages::toProto).ifPresent(security::setMode);
+        ports.certificateExpiresMillis().ifPresent(security::setCertificateExpiresMs);
+        return security.build();
     }
 
     private static Clock toProto(ClockView view) {

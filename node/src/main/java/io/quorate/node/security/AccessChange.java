@@ -25,7 +25,17 @@ public sealed interface AccessChange {
     record SetMode(SecurityMode mode, String by) implements AccessChange {}
 
     record CreateUser(String user, boolean administrator, Optional<Scram> password, List<String> sans)
-            implements AccessChange {}
+            implements AccessChange {
+        User withId(long id) {
+            return new User(
+                    user,
+                    id,
+                    true,
+                    administrator,
+                    password.stream().toList(),
+                    sans.stream().distinct().toList());
+        }
+    }
 
     /** @param keepPasswords how many of the newest passwords stay valid; empty for all */
     record AlterUser(

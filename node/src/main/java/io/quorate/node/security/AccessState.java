@@ -220,13 +220,7 @@ public final class AccessState {
             return refused("user \"" + create.user() + "\" exists already")
                     .mapRefusal(refusal -> refusal.with("user", create.user()));
         }
-        User user = new User(
-                create.user(),
-                lastUserId + 1,
-                true,
-                create.administrator(),
-                create.password().stream().toList(),
-                create.sans().stream().distinct().toList());
+        User user = create.withId(lastUserId + 1);
         return unless(users.whyNot(user), () -> {
             lastUserId++;
             users.put(user);
@@ -243,11 +237,13 @@ public final class AccessState {
 
     private Result<Integer> replace(User before, User after) {
         return unless(
-                users.whyNot(after), () -> unlessLockedOut(List.of(after), users::put, undone -> users.put(before)));
+                users.whyNot(after),
+                () -> unlessLockedOut(isManager(before), List.of(after), users::put, undone -> users.put(before)));
     }
 
     private Result<Integer> delete(User user) {
-        Result<Integer> result = unlessLockedOut(List.of(user), gone -> users.remove(gone.name()), users::put);
+        Result<Integer> result =
+                unlessLockedOut(isManager(user), List.of(user), gone -> users.remove(gone.name()), users::put);
         if (result instanceof Result.Ok<Integer>) {
             tokens.removeIf(token -> token.user().equals(user.name()));
             rules.of(user.name()).forEach(rules::remove);
@@ -259,12 +255,14 @@ public final class AccessState {
     private Result<Integer> add(List<Rule> wanted) {
         List<Rule> added =
                 wanted.stream().distinct().filter(rule -> !rules.contains(rule)).toList();
-        return unless(rules.whyFull(added), () -> unlessLockedOut(added, rules::add, rules::remove));
+        return unless(
+                rules.whyFull(added), () -> unlessLockedOut(concernManagers(added), added, rules::add, rules::remove));
     }
 
     private Result<Integer> remove(List<Rule> unwanted) {
-        return unlessLockedOut(
-                unwanted.stream().distinct().filter(rules::contains).toList(), rules::remove, rules::add);
+        List<Rule> removed =
+                unwanted.stream().distinct().filter(rules::contains).toList();
+        return unlessLockedOut(concernManagers(removed), removed, rules::remove, rules::add);
     }
 
     private Result<Integer> setQuota(AccessChange.SetQuota set) {
@@ -275,12 +273,18 @@ public final class AccessState {
 
     // ---- protection against locking oneself out
 
-    /** Changes each item, and undoes that if no user could log in and manage the cluster afterwards. */
-    private <T> Result<Integer> unlessLockedOut(List<T> items, Consumer<T> change, Consumer<T> undo) {
+    /**
+     * Changes each item, and undoes that if no user could log in and manage the cluster afterwards.
+     *
+     * @param risky whether the change concerns a manager; other changes skip the search through all users
+     */
+    private <T> Result<Integer> unlessLockedOut(boolean risky, List<T> items, Consumer<T> change, Consumer<T> undo) {
+        boolean checked = risky && mode == SecurityMode.ON;
+
         // A certificate with the user's URN needs no record here, so a cluster may work without any stored login.
-        boolean hadStoredLogin = managers().anyMatch(User::hasStoredLogin);
+        boolean hadStoredLogin = checked && managers().anyMatch(User::hasStoredLogin);
         items.forEach(change);
-        if (mode != SecurityMode.ON || managers().anyMatch(user -> user.hasStoredLogin() || !hadStoredLogin)) {
+        if (!checked || managers().anyMatch(user -> user.hasStoredLogin() || !hadStoredLogin)) {
             return changed(items.size());
         }
         items.forEach(undo);
@@ -289,8 +293,15 @@ public final class AccessState {
     }
 
     private Stream<User> managers() {
-        return users.all().stream().filter(user -> decide(user.name(), Operation.ALTER, Resource.CLUSTER)
-                .allowed());
+        return users.all().stream().filter(this::isManager);
+    }
+
+    private boolean isManager(User user) {
+        return decide(user.name(), Operation.ALTER, Resource.CLUSTER).allowed();
+    }
+
+    private static boolean concernManagers(List<Rule> changed) {
+        return changed.stream().anyMatch(rule -> rule.covers(Operation.ALTER, Resource.CLUSTER));
     }
 
     private static Result<Integer> unless(Optional<Refusal> refusal, Supplier<Result<Integer>> change) {

@@ -289,7 +289,7 @@ class MetadataStateMachineTest {
     @Test
     @DisplayName("rejects a snapshot that is malformed or has a newer version")
     void unknownSnapshots() {
-        assertThrows(IllegalArgumentException.class, () -> restored(Payload.wrap(new byte[] {8, 4})));
+        assertThrows(IllegalArgumentException.class, () -> restored(Payload.wrap(new byte[] {8, 5})));
         assertThrows(IllegalArgumentException.class, () -> restored(Payload.utf8("\u0001garbage")));
         assertThrows(IllegalArgumentException.class, () -> restored(Payload.EMPTY));
     }
