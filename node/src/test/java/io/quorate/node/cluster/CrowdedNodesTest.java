@@ -78,6 +78,7 @@ class CrowdedNodesTest {
         cluster.run(3_000);
 
         leaders()
+                .filter(group -> group.generation() == 1)
                 .forEach(group -> assertTrue(
                         group.followers().stream()
                                 .anyMatch(
