@@ -6,13 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/** Prints the processor time and the memory that the node processes use. */
+/** Measures the processor time, memory, disk space and files that the node processes use. */
 final class NodeUsage {
     private static final Pattern LIVE_BYTES = Pattern.compile("(?m)^Total +\\d+ +(\\d+)");
 
@@ -43,16 +45,44 @@ final class NodeUsage {
 
     /** The heap is measured after a full collection. */
     static void printMemory(String state, LiveCluster cluster) throws IOException, InterruptedException {
-        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+
         for (LiveCluster.Node node : cluster.nodes()) {
             String pid = Long.toString(node.process().pid());
             long residentKib =
                     Long.parseLong(outputOf("ps", "-o", "rss=", "-p", pid).strip());
-            Matcher live = LIVE_BYTES.matcher(outputOf(jcmd, pid, "GC.class_histogram"));
-            assertTrue(live.find(), "jcmd names the size of all objects");
+
             System.out.printf(
                     "node %d %s: %d MiB of live heap, %d MiB resident%n",
-                    node.id(), state, Long.parseLong(live.group(1)) >> 20, residentKib >> 10);
+                    node.id(), state, heapBytes(node) >> 20, residentKib >> 10);
+        }
+    }
+
+    /** The size of all objects that survive a full collection. */
+    static long heapBytes(LiveCluster.Node node) throws IOException, InterruptedException {
+        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+        Matcher live =
+                LIVE_BYTES.matcher(outputOf(jcmd, Long.toString(node.process().pid()), "GC.class_histogram"));
+        assertTrue(live.find(), "jcmd names the size of all objects");
+        return Long.parseLong(live.group(1));
+    }
+
+    /** The allocated blocks of the data directory. */
+    static long diskBytes(LiveCluster.Node node) throws IOException, InterruptedException {
+        return Long.parseLong(outputOf("du", "-sk", node.data().toString()).split("\t", 2)[0]) << 10;
+    }
+
+    static long openFiles(LiveCluster.Node node) throws IOException {
+        return countInProc(node, "fd");
+    }
+
+    static long threads(LiveCluster.Node node) throws IOException {
+        return countInProc(node, "task");
+    }
+
+    private static long countInProc(LiveCluster.Node node, String directory) throws IOException {
+        try (Stream<Path> entries =
+                Files.list(Path.of("/proc", Long.toString(node.process().pid()), directory))) {
+            return entries.count();
         }
     }
 

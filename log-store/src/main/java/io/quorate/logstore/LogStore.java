@@ -101,7 +101,12 @@ public final class LogStore implements AutoCloseable {
     }
 
     private Open recover() throws IOException {
-        Recovery.Result result = Recovery.run(disk, directory, identity, config, writer);
+        try (Disk.Hold held = disk.hold()) {
+            return open(Recovery.run(disk, directory, identity, config, writer));
+        }
+    }
+
+    private Open open(Recovery.Result result) throws IOException {
         Background background = new Background(executor);
         SegmentedLog log = open(result, background);
         damage.reset(result.damage());
@@ -413,7 +418,7 @@ public final class LogStore implements AutoCloseable {
             // Everything was forced before the log was closed.
             return;
         }
-        run("force", now -> {
+        runWithoutHold("force", now -> {
             now.hardState().forceState();
             now.log().force();
         });
@@ -424,7 +429,16 @@ public final class LogStore implements AutoCloseable {
         void apply(Open now) throws IOException;
     }
 
+    /** Opens the files of an idle log first, so that a shortage of handles cannot interrupt the change. */
     private void run(String what, Change change) {
+        runWithoutHold(what, now -> {
+            try (Disk.Hold held = disk.hold()) {
+                change.apply(now);
+            }
+        });
+    }
+
+    private void runWithoutHold(String what, Change change) {
         Open now = alive();
         try {
             change.apply(now);
@@ -878,6 +892,8 @@ public final class LogStore implements AutoCloseable {
                 now.hardState().force();
                 now.log().finish();
             }
+        } catch (NoHandleException shortage) {
+            // The marks of an idle log may stay behind, as they do after a crash.
         } catch (IOException e) {
             throw new StorageException(now.log().activePath(), "cannot mark the entries as durable", e);
         } finally {

@@ -10,8 +10,11 @@ package io.quorate.logstore;
  * @param indexIntervalBytes bytes of log per entry of the sparse index
  * @param directIo whether writes bypass the operating system's cache if the file system supports it, see
  *     {@link WriteBuffer#of}
+ * @param startsSmall whether a segment gets zeros only once the log is flushed often, and no more than it has data.
+ *     Otherwise every new segment has up to 1 MiB of them, which also take entries while the disk is full
  */
-public record LogStoreConfig(int segmentBytes, int zeroAheadBytes, int indexIntervalBytes, boolean directIo) {
+public record LogStoreConfig(
+        int segmentBytes, int zeroAheadBytes, int indexIntervalBytes, boolean directIo, boolean startsSmall) {
     public static final LogStoreConfig DEFAULT = new LogStoreConfig(128 << 20, 16 << 20, 16 << 10);
 
     public LogStoreConfig {
@@ -21,8 +24,18 @@ public record LogStoreConfig(int segmentBytes, int zeroAheadBytes, int indexInte
         }
     }
 
+    /** Zero-fills every segment from its start. */
+    public LogStoreConfig(int segmentBytes, int zeroAheadBytes, int indexIntervalBytes, boolean directIo) {
+        this(segmentBytes, zeroAheadBytes, indexIntervalBytes, directIo, false);
+    }
+
     /** Uses direct I/O if the file system supports it. */
     public LogStoreConfig(int segmentBytes, int zeroAheadBytes, int indexIntervalBytes) {
         this(segmentBytes, zeroAheadBytes, indexIntervalBytes, true);
+    }
+
+    /** Returns these settings for one of many logs, of which most may stay nearly empty. */
+    public LogStoreConfig startingSmall() {
+        return new LogStoreConfig(segmentBytes, zeroAheadBytes, indexIntervalBytes, directIo, true);
     }
 }

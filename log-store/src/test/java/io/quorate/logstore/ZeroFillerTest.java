@@ -72,6 +72,26 @@ class ZeroFillerTest {
         }
     }
 
+    @Test
+    @DisplayName("of a log that starts small begins after many flushes, and stays in proportion to its data")
+    void startsSmall() {
+        disk.setDirectBlockBytes(0);
+        try (LogStore store = open(LogStoreConfig.DEFAULT.startingSmall())) {
+            runBackground();
+            assertEquals(SegmentHeader.BYTES, disk.contents(FIRST).length);
+            for (LogEntry entry : entriesOf(200, 1000)) {
+                store.append(List.of(entry));
+                store.force();
+                runBackground();
+
+                long data = store.segments().get(0).bytes();
+                long zeros = disk.contents(FIRST).length - data;
+                assertEquals(entry.index() > 32, zeros > 0, "entry " + entry.index());
+                assertTrue(zeros < 2 * data, zeros + " zeros for " + data + " bytes");
+            }
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({"4, true", "3, false"})
     @DisplayName("stops when the free space is less than four times the fill distance")

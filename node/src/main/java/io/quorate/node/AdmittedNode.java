@@ -155,7 +155,13 @@ final class AdmittedNode {
 
         // The log comes first: if it cannot be opened, no other part has to be closed.
         GroupDirectories directories = new GroupDirectories(
-                seams.disk(), directory, settings.clusterId(), self, settings.logStore(), background);
+                seams.disk(),
+                directory,
+                settings.clusterId(),
+                self,
+                settings.logStore(),
+                background,
+                settings.fileRoom());
         earlier = EarlierLogs.find(seams.disk(), directory, directories);
         GroupLog registryLog = directories.openGroup(GroupName.METADATA.groupId());
 
@@ -219,9 +225,8 @@ final class AdmittedNode {
         replicas = new LocalReplicas(
                 context,
                 directories,
-                background,
+                seams.filesExecutor(),
                 seams.prng().split(),
-                settings.fileRoom(),
                 (name, log, cores) -> new CoordinatorReplica(context, name, log, cores, settings.groups(), catalog));
         follower = new RegistryFollower(
                 settings,
@@ -240,7 +245,13 @@ final class AdmittedNode {
         all = new AllReplicas(metadata, replicas);
         groups = new ConsumerGroups(
                 context, settings.clientAddress(), settings.groups(), metadata, replicas, catalog, seams.prng());
-        balancer = new LeaderBalancer(self, loop, disk, settings.raft().electionTimeoutTicks(), all::members);
+        balancer = new LeaderBalancer(
+                self,
+                loop,
+                disk,
+                settings.raft().electionTimeoutTicks(),
+                all::members,
+                () -> gossip.changes() + metadata.replica().appliedIndex());
         ticks = new NodeTicks(loop, settings.tickMillis(), time, disk, ticked, balancer, liveness, gossip::tellAll);
         scrubber =
                 new Scrubber(loop, background, disk, turns.flushes(), observer, scrubs, all::running, settings.scrub());
@@ -418,7 +429,7 @@ final class AdmittedNode {
     // ---- peers
 
     void gossipAndReconcile() {
-        gossip.tellAll();
+        gossip.repeat();
         metadata.keepUp();
     }
 
@@ -492,7 +503,7 @@ final class AdmittedNode {
     // ---- moves
 
     private void advanceMoves() {
-        if (registry().allPartitions().stream().anyMatch(partition -> !partition.isSettled())) {
+        if (!registry().movingGroups().isEmpty()) {
             replicas.driveMembers((groupId, placement) -> {
                 gossip.settled(groupId, placement);
                 noteSettled(groupId, placement);

@@ -62,8 +62,7 @@ final class Contacts {
                 incarnation,
                 // With a copied or outdated directory, the node claims no admission. It asks its peers instead.
                 now.origin() == PeerMessage.Origin.ORIGINAL ? records.durable().admission() : OptionalInt.empty(),
-                now,
-                settings.fileRoom());
+                now);
     }
 
     /** All other nodes that were not removed, in ascending order. */

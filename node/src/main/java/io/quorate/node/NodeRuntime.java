@@ -36,7 +36,8 @@ public final class NodeRuntime {
      * @param dataDirectory this node's directory; it is locked while the node runs
      * @param flushExecutor runs flush rounds, one at a time
      * @param readExecutor reads entries that are not in memory
-     * @param backgroundExecutor opens and removes logs, zero-fills files ahead, and does other housekeeping
+     * @param backgroundExecutor zero-fills files ahead, and does other housekeeping
+     * @param filesExecutor works on the files of many logs; it may run its tasks at the same time
      * @param transport carries messages to and from the peers
      * @param prng the source of all randomness in this node
      * @param observer watches the replicas; may be {@link ReplicaObserver#NONE}
@@ -49,10 +50,37 @@ public final class NodeRuntime {
             Executor flushExecutor,
             Executor readExecutor,
             Executor backgroundExecutor,
+            Executor filesExecutor,
             Transport transport,
             Prng prng,
             ReplicaObserver observer,
-            Consumer<Throwable> onFatal) {}
+            Consumer<Throwable> onFatal) {
+        /** Uses the background executor for the files of all logs. */
+        public Seams(
+                EventLoop loop,
+                Disk disk,
+                Path dataDirectory,
+                Executor flushExecutor,
+                Executor readExecutor,
+                Executor backgroundExecutor,
+                Transport transport,
+                Prng prng,
+                ReplicaObserver observer,
+                Consumer<Throwable> onFatal) {
+            this(
+                    loop,
+                    disk,
+                    dataDirectory,
+                    flushExecutor,
+                    readExecutor,
+                    backgroundExecutor,
+                    backgroundExecutor,
+                    transport,
+                    prng,
+                    observer,
+                    onFatal);
+        }
+    }
 
     private final NodeSettings settings;
     private final Seams seams;

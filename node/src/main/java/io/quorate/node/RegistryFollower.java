@@ -11,6 +11,9 @@ import io.quorate.node.metadata.TopicState;
 import io.quorate.node.partition.Retention;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.NodeId;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.IntConsumer;
@@ -33,6 +36,9 @@ final class RegistryFollower implements MetadataService.Listener {
     private final IntConsumer onFeatureLevel;
     private final EarlierLogs earlier;
     private final Runnable afterChange;
+    /** By name: the topics as the replicas have last followed them. */
+    private final Map<String, TopicState> followed = new LinkedHashMap<>();
+
     private int featureLevel;
     private boolean stopped;
 
@@ -85,14 +91,25 @@ final class RegistryFollower implements MetadataService.Listener {
             // remembering its earlier votes. The admission of this disk is committed and will be applied later.
             return;
         }
-        for (TopicState topic : metadata.get().registry().topics().values()) {
-            int number = 0;
-            for (TopicState.PartitionState partition : topic.partitions()) {
+        metadata.get().registry().topics().values().forEach(this::follow);
+        afterChange.run();
+    }
+
+    /** Passes on only the partitions that have changed. */
+    private void follow(TopicState topic) {
+        // Until the registry is current some replicas must wait, so every call has to look at them again.
+        TopicState before = earlier.isRegistryCurrent() ? followed.put(topic.name(), topic) : null;
+        if (topic.equals(before)) {
+            return;
+        }
+        List<TopicState.PartitionState> known =
+                before != null && before.settings().equals(topic.settings()) ? before.partitions() : List.of();
+        for (int number = 0; number < topic.partitions().size(); number++) {
+            TopicState.PartitionState partition = topic.partitions().get(number);
+            if (number >= known.size() || !partition.equals(known.get(number))) {
                 wantOrLeave(topic, number, partition);
-                number++;
             }
         }
-        afterChange.run();
     }
 
     private void noteFeatureLevel() {
@@ -143,6 +160,7 @@ final class RegistryFollower implements MetadataService.Listener {
 
     @Override
     public void onTopicDeleted(TopicState topic) {
+        followed.remove(topic.name());
         if (metadata.get().isRecovered()) {
             // A deletion that is replayed after a start is not a new event.
             journal.onDeleted(topic);

@@ -100,7 +100,7 @@ final class StartedNode implements Transport.Receiver {
         peers = new Peers(loop.clock(), self, this::trusts);
         peers.onStatus(self, settings.clientAddress(), directory.incarnation(), settings.ownPeerAddress());
         peers.onFeatureLevel(self, Feature.HIGHEST_LEVEL);
-        peers.onFileRoom(self, settings.fileRoom());
+
         contacts = new Contacts(
                 settings,
                 records,
@@ -186,7 +186,7 @@ final class StartedNode implements Transport.Receiver {
             } else {
                 LOG.info("{}", candidacy.waitsFor());
             }
-            timers.repeat(Job.GOSSIP, Gossip.COMPLETE_EVERY_MILLIS, this::gossip);
+            timers.repeat(Job.GOSSIP, Gossip.STATUS_EVERY_MILLIS, this::gossip);
             seams.transport().start(this);
             contacts.reachKnown();
             // A closed node refuses clients in its first moments, which deserves no warning.
@@ -423,7 +423,7 @@ final class StartedNode implements Transport.Receiver {
     private void onStatus(NodeId from, PeerMessage.Status status) {
         boolean levelChanged = peers.onFeatureLevel(from, status.featureLevel());
         boolean wasOutdated = isOutdated(from);
-        status.fileRoom().ifPresent(room -> peers.onFileRoom(from, room));
+
         boolean trusted = guard.onStatus(from, status);
         AdmittedNode node = active();
         if (node == null) {

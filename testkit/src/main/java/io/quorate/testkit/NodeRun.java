@@ -133,6 +133,7 @@ final class NodeRun {
                 killable(real.flushExecutor()),
                 killable(real.readExecutor()),
                 killable(real.backgroundExecutor()),
+                killable(real.filesExecutor()),
                 real.transport(),
                 real.prng(),
                 real.observer(),

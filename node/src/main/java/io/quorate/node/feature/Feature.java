@@ -12,6 +12,8 @@ import java.util.Arrays;
 public enum Feature {
     /** The registry keeps the feature level of the cluster. */
     LEVEL_IN_REGISTRY(1),
+    /** The registry takes more than 4,000 partitions. */
+    MANY_PARTITIONS(1),
 
     /** Partitions store record batches of version 2. */
     RECORD_BATCH_2(1),

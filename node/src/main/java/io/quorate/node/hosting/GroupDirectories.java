@@ -9,8 +9,10 @@ import io.quorate.logstore.StorageException;
 import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.WriteBuffer;
 import io.quorate.logstore.io.Disk;
+import io.quorate.logstore.io.OpenLogs;
 import io.quorate.node.group.GroupLog;
 import io.quorate.node.group.GroupName;
+import io.quorate.node.seam.FileRoom;
 import io.quorate.raft.log.NodeId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -48,6 +50,7 @@ public final class GroupDirectories {
     private final Executor background;
     private final WriteBuffer writeBuffer;
     private final TenureFile tenures;
+    private final OpenLogs openLogs;
 
     /** @throws StorageException if the data directory cannot be read */
     public GroupDirectories(
@@ -56,7 +59,9 @@ public final class GroupDirectories {
             String clusterId,
             NodeId self,
             LogStoreConfig config,
-            Executor background) {
+            Executor background,
+            FileRoom room) {
+        this.openLogs = new OpenLogs(disk, room.openLogs());
         this.disk = disk;
         this.dataDirectory = dataDirectory;
         this.clusterId = clusterId;
@@ -73,6 +78,16 @@ public final class GroupDirectories {
                     root(),
                     config.directIo() ? "this file system does not support direct writes" : "log.direct_io is off");
         }
+    }
+
+    /** Closes the files of the logs that were not used since the last call. */
+    void closeUnusedFiles() {
+        openLogs.closeUnused();
+    }
+
+    /** Whether any partition has open files. Does not block. */
+    boolean hasOpenFiles() {
+        return openLogs.count() > 0;
     }
 
     private Path root() {
@@ -95,8 +110,9 @@ public final class GroupDirectories {
             remove(groupId);
         }
         try {
+            // The registry keeps its files, so that it works while connections use up all handles.
             return LogStore.open(
-                    disk,
+                    groupId == GroupName.METADATA.groupId() ? disk : openLogs.diskOfLog(),
                     dataDirectory.groupDirectory(groupId),
                     new StoreIdentity(clusterId, self.value(), groupId),
                     limits,
@@ -152,8 +168,8 @@ public final class GroupDirectories {
             remove(groupId);
             tenures.put(groupId, new TenureFile.Tenure(tenure, false));
         }
-        return Optional.of(
-                read(open(groupId, name.isCoordinator() ? withSegmentsOf(COORDINATOR_SEGMENT_BYTES) : config)));
+        return Optional.of(read(open(
+                groupId, name.isCoordinator() ? withSegmentsOf(COORDINATOR_SEGMENT_BYTES) : config.startingSmall())));
     }
 
     /**

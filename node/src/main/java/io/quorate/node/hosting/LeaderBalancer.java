@@ -9,13 +9,15 @@ import io.quorate.raft.FollowerStatus;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.TransferResult;
 import io.quorate.raft.log.NodeId;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -23,12 +25,13 @@ import java.util.function.Supplier;
  * before this node stops.
  *
  * <p>A hand-over costs the group's writers about a round trip, and a failed one costs an election timeout. So a running
- * node hands over one group at a time. The target must respond, have all committed entries and have a fit disk.
+ * node hands over only a small part of its groups at a time. The target must respond, have all committed entries and
+ * have a fit disk.
  *
  * <p>Constants ending in {@code _TIMEOUTS} are in minimum election timeouts. Event loop only.
  */
 public final class LeaderBalancer {
-    /** Time between two hand-overs of a running node. */
+    /** Time between two rounds of hand-overs of a running node. */
     static final int PAUSE_TIMEOUTS = 2;
     /** How long this node leads a group before it hands it to the preferred leader. */
     static final int SETTLED_TIMEOUTS = 10;
@@ -38,9 +41,11 @@ public final class LeaderBalancer {
     static final int TAKEOVER_TIMEOUTS = 2;
     /** How long a stopping node waits for the new leaders to serve the writers that it has redirected. */
     static final int REDIRECT_TIMEOUTS = 1;
-    /** How many groups a stopping node hands over at a time. With this few, each is as fast as a single one. */
+    /** How many groups a stopping node hands over at a time, at least. So few are as fast as a single one. */
     static final int WINDOW = 8;
 
+    /** A node hands over one more group at a time for each this many that it leads. */
+    private static final int GROUPS_PER_HANDOVER = 32;
     /** After this time a stopping node hands over all remaining groups at once, so that the stop ends in time. */
     private static final long ALL_AT_ONCE_AFTER_MILLIS = 3_000;
     /** How often a stopping node checks its hand-overs. */
@@ -75,17 +80,30 @@ public final class LeaderBalancer {
     private final GuardedLoop loop;
     private final DiskWatch disk;
     private final Supplier<List<Member>> members;
+    private final LongSupplier changes;
     private final int electionTimeoutTicks;
     private final SortedMap<Long, Leadership> led = new TreeMap<>();
     /** Ticks since the start. */
     private long now;
 
     private long nextCheck;
+    /** The value of {@link #changes} when this node last led only groups that prefer it. */
+    private long balancedAt = -1;
+
     private Optional<Shutdown> shutdown = Optional.empty();
 
-    /** @param members the current members on this node, in order of group id */
+    /**
+     * @param members the current members on this node
+     * @param changes a counter that rises whenever a leadership of this node or a preference may have changed
+     */
     public LeaderBalancer(
-            NodeId self, GuardedLoop loop, DiskWatch disk, int electionTimeoutTicks, Supplier<List<Member>> members) {
+            NodeId self,
+            GuardedLoop loop,
+            DiskWatch disk,
+            int electionTimeoutTicks,
+            Supplier<List<Member>> members,
+            LongSupplier changes) {
+        this.changes = changes;
         this.self = self;
         this.loop = loop;
         this.disk = disk;
@@ -103,7 +121,7 @@ public final class LeaderBalancer {
     }
 
     /**
-     * Hands over all groups that this node leads and another replica can take, {@link #WINDOW} at a time. Runs
+     * Hands over all groups that this node leads and another replica can take, a few at a time. Runs
      * {@code onLeft} when the new leaders serve the redirected writers, or the time is up. Call only once.
      *
      * <p>The wait for the writers matters because a stop causes work on all nodes: connections break and members go
@@ -118,11 +136,18 @@ public final class LeaderBalancer {
     private final class Shutdown {
         private final Runnable onLeft;
         private final long allAtOnceAt;
-        /** The ids of the groups that were handed over and have no known new leader yet. */
-        private final TreeSet<Long> handedOver = new TreeSet<>();
+        /** The groups that this node leads, until their turn comes. */
+        private final ArrayDeque<Member> waiting = new ArrayDeque<>();
+        /** By group id: the groups that are being handed over, or have no known new leader yet. */
+        private final SortedMap<Long, Member> handedOver = new TreeMap<>();
         /** How many groups each node was given, to spread the leaderships evenly. */
         private final SortedMap<NodeId, Integer> given = new TreeMap<>();
 
+        /** The members as of the tick {@link #listedAt}. */
+        private List<Member> all = List.of();
+
+        private long listedAt;
+        private int window = WINDOW;
         private long waitUntil;
         private long redirectUntil;
 
@@ -133,15 +158,13 @@ public final class LeaderBalancer {
         }
 
         private void poll() {
-            List<Member> all = members.get();
-            int underWay = awaited(all);
-            int window = now < allAtOnceAt ? WINDOW : Integer.MAX_VALUE;
-            for (Member member : all) {
-                if (underWay < window && member.leads() && !isUnderWay(member) && handOverToBest(member)) {
-                    underWay++;
-                }
+            handedOver.values().removeIf(this::hasEnded);
+            handOverWaiting();
+            if (waiting.isEmpty() && (handedOver.isEmpty() || now > listedAt)) {
+                listLeaderships();
+                handOverWaiting();
             }
-            boolean waits = underWay > 0 ? now < waitUntil : now < redirectUntil && anyRedirectedWriters(all);
+            boolean waits = !handedOver.isEmpty() ? now < waitUntil : now < redirectUntil && anyRedirectedWriters(all);
             if (waits) {
                 loop.schedule(POLL_NANOS, this::poll);
             } else {
@@ -153,27 +176,35 @@ public final class LeaderBalancer {
             return all.stream().anyMatch(member -> member.replica().hasRedirectedWriters());
         }
 
-        /** Counts the groups that are being handed over, or whose new leader is not known yet. */
-        private int awaited(List<Member> all) {
-            int awaited = 0;
-            for (Member member : all) {
-                long groupId = member.replica().name().groupId();
-                if (isUnderWay(member)) {
-                    handedOver.add(groupId);
-                    awaited++;
-                } else if (handedOver.contains(groupId) && !member.leads()) {
-                    // Wait until the new leader is known, so that clients can be redirected to it.
-                    if (member.replica().isRunning()
-                            && member.replica().core().leader().isEmpty()) {
-                        awaited++;
-                    } else {
-                        handedOver.remove(groupId);
-                        waitUntil = Math.min(now, allAtOnceAt) + (long) TAKEOVER_TIMEOUTS * electionTimeoutTicks;
-                        redirectUntil = Math.min(now, allAtOnceAt) + (long) REDIRECT_TIMEOUTS * electionTimeoutTicks;
-                    }
+        /** Also finds the groups whose hand-over has failed, and those that have elected this node meanwhile. */
+        private void listLeaderships() {
+            all = members.get();
+            listedAt = now;
+            all.stream().filter(Member::leads).forEach(waiting::add);
+            window = Math.max(window, waiting.size() / GROUPS_PER_HANDOVER);
+        }
+
+        private void handOverWaiting() {
+            while (!waiting.isEmpty() && (handedOver.size() < window || now >= allAtOnceAt)) {
+                Member member = waiting.remove();
+                if (member.leads() && (isUnderWay(member) || handOverToBest(member))) {
+                    handedOver.put(member.replica().name().groupId(), member);
                 }
             }
-            return awaited;
+        }
+
+        /** Whether a hand-over has failed or succeeded. A success gives the others more time. */
+        private boolean hasEnded(Member member) {
+            if (member.leads()) {
+                return !isUnderWay(member);
+            }
+            // Wait until the new leader is known, so that clients can be redirected to it.
+            if (member.replica().isRunning() && member.replica().core().leader().isEmpty()) {
+                return false;
+            }
+            waitUntil = Math.min(now, allAtOnceAt) + (long) TAKEOVER_TIMEOUTS * electionTimeoutTicks;
+            redirectUntil = Math.min(now, allAtOnceAt) + (long) REDIRECT_TIMEOUTS * electionTimeoutTicks;
+            return true;
         }
 
         private boolean handOverToBest(Member member) {
@@ -186,10 +217,7 @@ public final class LeaderBalancer {
                             .thenComparingLong(FollowerStatus::matchIndex))
                     .map(FollowerStatus::follower)
                     .filter(follower -> handOver(member, follower));
-            best.ifPresent(follower -> {
-                handedOver.add(member.replica().name().groupId());
-                given.merge(MemberId.node(follower), 1, Integer::sum);
-            });
+            best.ifPresent(follower -> given.merge(MemberId.node(follower), 1, Integer::sum));
             return best.isPresent();
         }
     }
@@ -199,10 +227,16 @@ public final class LeaderBalancer {
     }
 
     private void balance() {
-        boolean underWay = false;
-        Optional<Member> misplaced = Optional.empty();
+        if (changes.getAsLong() == balancedAt) {
+            return;
+        }
+        int underWay = 0;
+        boolean isBalanced = true;
+        List<Member> misplaced = new ArrayList<>();
         SortedMap<Long, Leadership> stillLed = new TreeMap<>();
         for (Member member : members.get()) {
+            isBalanced &= member.replica().core().role() != RaftCore.Role.LEADER
+                    || member.preferred().orElse(self).equals(self);
             if (!member.leads()) {
                 continue;
             }
@@ -211,15 +245,17 @@ public final class LeaderBalancer {
             Leadership known = led.get(groupId);
             Leadership leading = known != null && known.term == term ? known : new Leadership(term, now);
             stillLed.put(groupId, leading);
-            underWay |= isUnderWay(member);
-            if (misplaced.isEmpty() && shouldMoveToPreferred(member, leading)) {
-                misplaced = Optional.of(member);
+            if (isUnderWay(member)) {
+                underWay++;
+            } else if (shouldMoveToPreferred(member, leading)) {
+                misplaced.add(member);
             }
         }
         led.clear();
         led.putAll(stillLed);
-        if (!underWay && misplaced.isPresent()) {
-            Member member = misplaced.get();
+        balancedAt = isBalanced ? changes.getAsLong() : -1;
+        int free = Math.max(0, 1 + led.size() / GROUPS_PER_HANDOVER - underWay);
+        for (Member member : misplaced.subList(0, Math.min(free, misplaced.size()))) {
             Objects.requireNonNull(led.get(member.replica().name().groupId())).retryAt =
                     now + (long) BACKOFF_TIMEOUTS * electionTimeoutTicks;
             follower(member, member.preferred().orElseThrow())

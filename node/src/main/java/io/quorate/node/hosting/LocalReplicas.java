@@ -16,20 +16,21 @@ import io.quorate.node.partition.PartitionReplica;
 import io.quorate.node.partition.Retention;
 import io.quorate.node.replica.Replica;
 import io.quorate.node.replica.ReplicaContext;
-import io.quorate.node.seam.FileRoom;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.InvariantViolation;
 import io.quorate.raft.Membership;
 import io.quorate.raft.Prng;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -46,9 +47,10 @@ public final class LocalReplicas {
     /** Pause before a failed removal of a log is tried again. */
     static final long TENURE_RETRY_NANOS = 5_000_000_000L;
 
-    private static final String NO_FILES =
-            "the limit of open files (ulimit -n) allows no more logs, since some files are reserved for"
-                    + " connections; the log is opened when others are removed, or after a restart with a higher limit";
+    /** How many replicas get their housekeeping in one turn. */
+    private static final int HOUSEKEEPING_SLICE = 256;
+
+    private static final long SLICE_PAUSE_NANOS = 1_000_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
 
@@ -76,13 +78,17 @@ public final class LocalReplicas {
 
     private final ReplicaContext context;
     private final GroupDirectories directories;
-    private final Executor backgroundExecutor;
+    private final Executor filesExecutor;
+    private final DirectoryQueues queues;
     private final Prng prng;
     private final HostedReplica.Starter coordinators;
-    private final SortedMap<Long, ReplicaSlot> slots = new TreeMap<>();
+    /** By group id. A hash map, because every message of a peer is looked up here. */
+    private final Map<Long, ReplicaSlot> slots = new LinkedHashMap<>();
+
     private final UnclaimedLogs unclaimed;
 
-    private final long maxOpenLogs;
+    /** The replicas that the current round of housekeeping has not reached yet. */
+    private final ArrayDeque<ReplicaSlot> awaitingHousekeeping = new ArrayDeque<>();
     /** How many logs are being opened or closed. A stop waits for them. */
     private int openingOrClosing;
 
@@ -90,27 +96,24 @@ public final class LocalReplicas {
     private boolean recycling = true;
     private Runnable onStopped = () -> {};
 
-    /**
-     * @param room how many logs may be open
-     * @param coordinators starts the replicas of the internal topic
-     */
+    /** @param coordinators starts the replicas of the internal topic */
     public LocalReplicas(
             ReplicaContext context,
             GroupDirectories directories,
-            Executor backgroundExecutor,
+            Executor filesExecutor,
             Prng prng,
-            FileRoom room,
             HostedReplica.Starter coordinators) {
         this.coordinators = coordinators;
-        this.maxOpenLogs = room.openLogs();
+
         this.context = context;
         this.directories = directories;
-        this.backgroundExecutor = backgroundExecutor;
+        this.filesExecutor = filesExecutor;
+        this.queues = new DirectoryQueues(filesExecutor);
         this.prng = prng;
         this.unclaimed = new UnclaimedLogs(
                 context.self(),
                 context.loop(),
-                backgroundExecutor,
+                queues,
                 directories,
                 groupId -> !stopped && !slots.containsKey(groupId));
     }
@@ -173,27 +176,15 @@ public final class LocalReplicas {
     }
 
     private void open(ReplicaSlot slot) {
-        if (slots.size() > maxOpenLogs && openLogsBeside(slot) >= maxOpenLogs) {
-            if (slot.failure().isEmpty()) {
-                LOG.error("{} on {}: {}", slot.wanted.name(), context.self(), NO_FILES);
-            }
-            slot.state = new HostingState.Unusable(NO_FILES, true);
-            return;
-        }
+
         slot.state = new HostingState.Opening();
         openingOrClosing++;
         context.loop()
                 .offload(
-                        backgroundExecutor,
+                        queues.of(slot.wanted.name().groupId()),
                         () -> directories.openTenure(slot.wanted.name(), MemberId.tenure(slot.wanted.member())),
                         log -> log.ifPresentOrElse(found -> onOpened(slot, found), () -> onOver(slot)),
                         fault -> onUnusable(slot, fault));
-    }
-
-    private long openLogsBeside(ReplicaSlot slot) {
-        return slots.values().stream()
-                .filter(other -> other != slot && other.hasOpenFiles())
-                .count();
     }
 
     private void onOver(ReplicaSlot slot) {
@@ -256,7 +247,7 @@ public final class LocalReplicas {
         openingOrClosing++;
         context.loop()
                 .offload(
-                        backgroundExecutor,
+                        filesExecutor,
                         () -> {
                             store.close();
                             return store;
@@ -341,7 +332,7 @@ public final class LocalReplicas {
         int asOf = slot.leftAsOf;
         context.loop()
                 .offload(
-                        backgroundExecutor,
+                        queues.of(groupId),
                         () -> directories.endTenure(groupId, asOf),
                         gone -> onTenureEnded(slot, asOf, gone),
                         fault -> onTenureNotEnded(slot, fault));
@@ -387,7 +378,7 @@ public final class LocalReplicas {
     private void removeDirectory(long groupId) {
         context.loop()
                 .offload(
-                        backgroundExecutor,
+                        queues.of(groupId),
                         () -> {
                             directories.delete(groupId);
                             return groupId;
@@ -410,7 +401,7 @@ public final class LocalReplicas {
     public void removeLeftovers(UnaryOperator<List<Long>> deletedAmong, LongFunction<OptionalInt> leftAt) {
         context.loop()
                 .offload(
-                        backgroundExecutor,
+                        filesExecutor,
                         directories::groups,
                         groups -> {
                             if (!stopped) {
@@ -485,7 +476,7 @@ public final class LocalReplicas {
         }
     }
 
-    /** The open replicas with their preferred leaders, in order of group id. */
+    /** The open replicas with their preferred leaders. */
     public List<LeaderBalancer.Member> members() {
         List<LeaderBalancer.Member> members = new ArrayList<>(slots.size());
         for (ReplicaSlot slot : slots.values()) {
@@ -496,13 +487,33 @@ public final class LocalReplicas {
         return members;
     }
 
-    /** Call at intervals. Saves waiting snapshots, applies retention, and retries logs that could not be opened. */
+    /**
+     * Call at intervals. Closes unused files, saves waiting snapshots, applies retention, and retries logs that could
+     * not be opened.
+     */
     public void housekeep() {
-        for (ReplicaSlot slot : slots.values()) {
+        if (directories.hasOpenFiles()) {
+            filesExecutor.execute(directories::closeUnusedFiles);
+        }
+        if (awaitingHousekeeping.isEmpty()) {
+            awaitingHousekeeping.addAll(slots.values());
+            housekeepSlice();
+        }
+    }
+
+    private void housekeepSlice() {
+        if (stopped) {
+            return;
+        }
+        for (int left = Math.min(HOUSEKEEPING_SLICE, awaitingHousekeeping.size()); left > 0; left--) {
+            ReplicaSlot slot = awaitingHousekeeping.remove();
             slot.replica().ifPresent(HostedReplica::housekeep);
-            if (slot.state instanceof HostingState.Unusable unusable && unusable.isRetried() && !stopped) {
+            if (slot.state instanceof HostingState.Unusable unusable && unusable.isRetried()) {
                 open(slot);
             }
+        }
+        if (!awaitingHousekeeping.isEmpty()) {
+            context.loop().schedule(SLICE_PAUSE_NANOS, this::housekeepSlice);
         }
     }
 
@@ -557,7 +568,7 @@ public final class LocalReplicas {
                 : new Result.Refused<>(PartitionRefusals.replicaFailed(name, slot.failure()));
     }
 
-    /** Visits the running replicas, in order of group id. */
+    /** Visits the running replicas. */
     public void forEachRunning(Consumer<Replica> action) {
         for (ReplicaSlot slot : slots.values()) {
             slot.replica()
@@ -577,6 +588,7 @@ public final class LocalReplicas {
                 views.add(slot.failedView());
             }
         }
+        views.sort(Comparator.comparingLong(ClusterView.GroupView::groupId));
         return views;
     }
 }

@@ -47,12 +47,6 @@ final class ReplicaSlot {
         return state instanceof HostingState.Abandoned || state instanceof HostingState.Ending;
     }
 
-    boolean hasOpenFiles() {
-        return state instanceof HostingState.Opening
-                || state instanceof HostingState.Abandoned
-                || state instanceof HostingState.Open;
-    }
-
     /** Describes a replica whose log could not be opened. */
     ClusterView.GroupView failedView() {
         List<Integer> voters = new ArrayList<>();

@@ -6,7 +6,6 @@ import io.quorate.raft.log.NodeId;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.Executor;
 import java.util.function.LongPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +21,7 @@ final class UnclaimedLogs {
 
     private final NodeId self;
     private final GuardedLoop loop;
-    private final Executor backgroundExecutor;
+    private final DirectoryQueues queues;
     private final GroupDirectories directories;
     private final LongPredicate mayRetry;
 
@@ -33,12 +32,12 @@ final class UnclaimedLogs {
     UnclaimedLogs(
             NodeId self,
             GuardedLoop loop,
-            Executor backgroundExecutor,
+            DirectoryQueues queues,
             GroupDirectories directories,
             LongPredicate mayRetry) {
         this.self = self;
         this.loop = loop;
-        this.backgroundExecutor = backgroundExecutor;
+        this.queues = queues;
         this.directories = directories;
         this.mayRetry = mayRetry;
     }
@@ -68,7 +67,7 @@ final class UnclaimedLogs {
     /** The log may survive this: a registry that replays old changes may end an earlier tenure than the log's. */
     private void endTenures(long groupId, int placement) {
         loop.offload(
-                backgroundExecutor,
+                queues.of(groupId),
                 () -> directories.endTenure(groupId, placement),
                 ended -> {
                     if (ended && unclaimed.remove(groupId) != null) {

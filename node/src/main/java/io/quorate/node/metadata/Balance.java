@@ -6,7 +6,9 @@ import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,6 +30,17 @@ final class Balance {
 
     private final NavigableMap<Long, PartitionState> partitions = new TreeMap<>();
     private final NavigableMap<Long, List<NodeId>> places = new TreeMap<>();
+    /** The last group id that each search has seen. Starting over for every move would take quadratic time. */
+    private final Map<Search, Long> searchedTo = new LinkedHashMap<>();
+
+    /** A search for partitions that can give a replica, or only the leadership, from one node to another. */
+    private record Search(NodeId from, NodeId to, boolean leaderOnly) {
+        boolean matches(List<NodeId> nodes) {
+            return leaderOnly
+                    ? nodes.get(0).equals(from) && nodes.contains(to)
+                    : nodes.contains(from) && !nodes.contains(to);
+        }
+    }
 
     /**
      * @param nodes the nodes that may hold replicas
@@ -105,8 +118,14 @@ final class Balance {
     /** Plans a small number of moves that even out replicas and preferred leaders, to within one per node. */
     List<Move> plan() {
         NavigableMap<Long, List<NodeId>> before = new TreeMap<>(places);
-        while (evenReplicas() || evenPreferredLeaders()) {
-            // The loop ends because each step reduces the imbalance.
+        boolean hasMoved = true;
+        while (hasMoved) {
+            searchedTo.clear();
+            hasMoved = false;
+            // The loops end because each step reduces the imbalance.
+            while (evenReplicas() || evenPreferredLeaders()) {
+                hasMoved = true;
+            }
         }
         List<Move> moves = new ArrayList<>();
         before.forEach((groupId, from) -> {
@@ -123,11 +142,10 @@ final class Balance {
                 if (replicas.getOrDefault(full, 0) - replicas.getOrDefault(empty, 0) < 2) {
                     break;
                 }
-                for (var place : places.entrySet()) {
-                    if (place.getValue().contains(full) && !place.getValue().contains(empty)) {
-                        make(place.getKey(), replaced(place.getValue(), full, empty));
-                        return true;
-                    }
+                Optional<Long> found = next(new Search(full, empty, false));
+                if (found.isPresent()) {
+                    make(found.get(), replaced(nodesOf(found.get()), full, empty));
+                    return true;
                 }
             }
         }
@@ -140,19 +158,30 @@ final class Balance {
                 if (preferredLeaders.getOrDefault(full, 0) - preferredLeaders.getOrDefault(empty, 0) < 2) {
                     break;
                 }
-                for (var place : places.entrySet()) {
-                    List<NodeId> nodes = place.getValue();
-                    if (nodes.get(0).equals(full) && nodes.contains(empty)) {
-                        List<NodeId> reordered = new ArrayList<>(nodes);
-                        reordered.remove(empty);
-                        reordered.add(0, empty);
-                        make(place.getKey(), reordered);
-                        return true;
-                    }
+                Optional<Long> found = next(new Search(full, empty, true));
+                if (found.isPresent()) {
+                    List<NodeId> reordered = new ArrayList<>(nodesOf(found.get()));
+                    reordered.remove(empty);
+                    reordered.add(0, empty);
+                    make(found.get(), reordered);
+                    return true;
                 }
             }
         }
         return false;
+    }
+
+    /** Returns the group id of the next match. */
+    private Optional<Long> next(Search search) {
+        for (var place :
+                places.tailMap(searchedTo.getOrDefault(search, -1L), false).entrySet()) {
+            if (search.matches(place.getValue())) {
+                searchedTo.put(search, place.getKey());
+                return Optional.of(place.getKey());
+            }
+        }
+        searchedTo.put(search, Long.MAX_VALUE);
+        return Optional.empty();
     }
 
     private static List<NodeId> byCount(NavigableMap<NodeId, Integer> counts, boolean descending) {

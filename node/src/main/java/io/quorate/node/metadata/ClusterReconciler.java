@@ -14,8 +14,10 @@ import io.quorate.raft.log.NodeId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -49,7 +51,7 @@ final class ClusterReconciler {
     private final Proposer proposer;
 
     /** The changes that the reconciler has proposed on its own and that have no outcome yet. */
-    private final List<Change> underWay = new ArrayList<>();
+    private final Set<Change> underWay = new LinkedHashSet<>();
     /** By group id: the highest placement version that the group's leader has reported as complete. */
     private final SortedMap<Long, Integer> settled = new TreeMap<>();
 
@@ -95,8 +97,7 @@ final class ClusterReconciler {
     }
 
     private void propose(Change change) {
-        if (!underWay.contains(change)) {
-            underWay.add(change);
+        if (underWay.add(change)) {
             proposer.accept(change, outcome -> underWay.remove(change));
         }
     }
@@ -208,14 +209,14 @@ final class ClusterReconciler {
     // ---- replicas
 
     private void settle() {
-        for (PartitionState partition : registry.allPartitions()) {
-            if (!partition.isSettled() && settled.getOrDefault(partition.groupId(), -1) == partition.placement()) {
-                propose(new Change.SettlePartition(partition.groupId(), partition.placement()));
+        for (long groupId : List.copyOf(registry.movingGroups())) {
+            int placement = registry.partition(groupId).orElseThrow().placement();
+            if (settled.getOrDefault(groupId, -1) == placement) {
+                propose(new Change.SettlePartition(groupId, placement));
             }
         }
-        TreeSet<Long> groups = new TreeSet<>();
-        registry.allPartitions().forEach(partition -> groups.add(partition.groupId()));
-        settled.keySet().retainAll(groups);
+        // Leaders repeat their reports, so only those of current moves are kept.
+        settled.keySet().retainAll(registry.movingGroups());
     }
 
     /** Adapts the replication of the internal topic after the cluster has grown or shrunk. */
@@ -229,6 +230,9 @@ final class ClusterReconciler {
     }
 
     private void drain() {
+        if (registry.nodes().values().stream().noneMatch(record -> record.state() == State.LEAVING)) {
+            return;
+        }
         Balance balance = balance();
         long freeMoves = freeMoves();
         for (NodeRecord record : registry.nodes().values()) {
@@ -269,9 +273,7 @@ final class ClusterReconciler {
 
     /** Returns how many more moves may start now. */
     private long freeMoves() {
-        long moving = registry.allPartitions().stream()
-                .filter(partition -> !partition.isSettled())
-                .count();
+        long moving = registry.movingGroups().size();
         long begun = underWay.stream()
                 .filter(change -> change instanceof Change.MovePartition)
                 .count();

@@ -4,7 +4,6 @@ package io.quorate.node.metadata;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.seam.ClockReading;
 import io.quorate.node.seam.EventLoop;
-import io.quorate.node.seam.FileRoom;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
 import io.quorate.raft.log.NodeId;
@@ -19,11 +18,19 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Tells the peers which groups this node leads. It sends the complete list on connection and every
- * {@link #COMPLETE_EVERY_MILLIS} ms. In between it sends only additions, at most once per turn. Event loop only.
+ * Tells the peers which groups this node leads. It sends new leaderships at once, at most once per turn. It sends the
+ * complete list on connection, and repeats it because a status may be lost. A long list that has not changed is
+ * repeated less often, since each receiver compares it with all its groups. Event loop only.
  */
 public final class Gossip {
-    public static final long COMPLETE_EVERY_MILLIS = 1_000;
+    public static final long STATUS_EVERY_MILLIS = 1_000;
+
+    /** A list up to this length is part of every regular status. */
+    private static final int SHORT_LIST = 100;
+    /** How many regular statuses in a row carry a long list after a change. */
+    private static final int REPEATS_AFTER_CHANGE = 3;
+    /** Afterwards one of this many regular statuses carries it. */
+    private static final int UNCHANGED_EVERY = 10;
 
     /**
      * The facts about this node that every status carries.
@@ -33,15 +40,13 @@ public final class Gossip {
      * @param incarnation the node's disk id
      * @param admission the node's admission number; empty if it is not admitted
      * @param lineage the stamps and origin of its data directory
-     * @param fileRoom how many partitions its limit on open files allows
      */
     public record Self(
             String clientAddress,
             String peerAddress,
             long incarnation,
             OptionalInt admission,
-            PeerMessage.Lineage lineage,
-            FileRoom fileRoom) {
+            PeerMessage.Lineage lineage) {
 
         /** Returns the status of a node that runs no replicas. */
         public PeerMessage.Status status() {
@@ -56,8 +61,7 @@ public final class Gossip {
                     peerAddress,
                     Feature.HIGHEST_LEVEL,
                     Optional.empty(),
-                    lineage,
-                    Optional.of(fileRoom));
+                    lineage);
         }
     }
 
@@ -74,6 +78,10 @@ public final class Gossip {
     private final SortedMap<Long, Long> news = new TreeMap<>();
     /** The completed placement version of each group that this node leads, by group id. */
     private final SortedMap<Long, Integer> settled = new TreeMap<>();
+
+    private long changes;
+    /** The regular statuses since the list changed or a peer connected. */
+    private long repeats;
 
     /**
      * @param peers supplies the current list of other nodes
@@ -103,6 +111,7 @@ public final class Gossip {
     public void leads(long groupId, long generation) {
         Long before = leads.put(groupId, generation);
         if (before == null || before != generation) {
+            noteChange();
             if (news.isEmpty()) {
                 loop.execute(this::tellNews);
             }
@@ -112,7 +121,9 @@ public final class Gossip {
 
     /** Stops announcing the group. Peers notice with the next complete status, or when the next leader announces it. */
     public void leadsNoMore(long groupId) {
-        leads.remove(groupId);
+        if (leads.remove(groupId) != null) {
+            noteChange();
+        }
         news.remove(groupId);
         settled.remove(groupId);
     }
@@ -122,10 +133,31 @@ public final class Gossip {
         Integer before = settled.put(groupId, placement);
         Long generation = leads.get(groupId);
         if (generation != null && (before == null || before != placement)) {
+            noteChange();
             if (news.isEmpty()) {
                 loop.execute(this::tellNews);
             }
             news.put(groupId, generation);
+        }
+    }
+
+    private void noteChange() {
+        changes++;
+        repeats = 0;
+    }
+
+    /** A counter that rises whenever this node gains or loses a leadership. */
+    public long changes() {
+        return changes;
+    }
+
+    /** Sends the regular status. Call it every {@link #STATUS_EVERY_MILLIS} ms. */
+    public void repeat() {
+        repeats++;
+        if (leads.size() <= SHORT_LIST || repeats <= REPEATS_AFTER_CHANGE || repeats % UNCHANGED_EVERY == 0) {
+            tellAll();
+        } else {
+            tellAlive();
         }
     }
 
@@ -138,6 +170,7 @@ public final class Gossip {
     }
 
     public void tellAll(NodeId peer) {
+        repeats = 0;
         transport.send(peer, status(leads, true));
     }
 
@@ -175,7 +208,6 @@ public final class Gossip {
                 myself.peerAddress(),
                 Feature.HIGHEST_LEVEL,
                 Optional.of(clock.get()),
-                myself.lineage(),
-                Optional.of(myself.fileRoom()));
+                myself.lineage());
     }
 }

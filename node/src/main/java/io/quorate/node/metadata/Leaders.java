@@ -3,9 +3,10 @@ package io.quorate.node.metadata;
 
 import io.quorate.raft.TermLimits;
 import io.quorate.raft.log.NodeId;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
  * The last known leader of each group, as reported by local replicas and by peers. The highest generation wins, since a
@@ -20,7 +21,7 @@ public final class Leaders {
         private static final Leadership UNKNOWN = new Leadership(Optional.empty(), 0);
     }
 
-    private final SortedMap<Long, Leadership> byGroup = new TreeMap<>();
+    private final Map<Long, Leadership> byGroup = new LinkedHashMap<>();
 
     public Leadership of(long groupId) {
         return byGroup.getOrDefault(groupId, Leadership.UNKNOWN);
@@ -37,7 +38,8 @@ public final class Leaders {
         if (known.generation() > 0 && !TermLimits.isPlausible(generation, known.generation())) {
             return;
         }
-        if (generation > known.generation() || generation == known.generation() && leader.isPresent()) {
+        if (generation > known.generation()
+                || generation == known.generation() && leader.isPresent() && !leader.equals(known.leader())) {
             byGroup.put(groupId, new Leadership(leader, generation));
         }
     }

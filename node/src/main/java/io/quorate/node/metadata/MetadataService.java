@@ -18,7 +18,6 @@ import io.quorate.node.replica.ReadBarrier;
 import io.quorate.node.replica.Replica;
 import io.quorate.node.replica.ReplicaListener;
 import io.quorate.node.seam.EventLoop;
-import io.quorate.node.seam.FileRoom;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.security.AccessChange;
 import io.quorate.node.time.ClusterClock;
@@ -224,12 +223,7 @@ public final class MetadataService implements ReplicaListener {
         if (refusal.isPresent()) {
             answer.accept(new Outcome.Refused(refusal.get()));
         } else {
-            placeOrRefuse(
-                    topic,
-                    count,
-                    copies,
-                    answer,
-                    placed -> propose(new Change.CreateTopic(topic, copies, settings, placed), answer));
+            propose(new Change.CreateTopic(topic, copies, settings, place(count, copies)), answer);
         }
     }
 
@@ -272,12 +266,8 @@ public final class MetadataService implements ReplicaListener {
             answer.accept(new Outcome.Refused(wrongCount.get()));
             return;
         }
-        placeOrRefuse(
-                topic,
-                added,
-                existing.get().replicationFactor(),
-                answer,
-                placed -> propose(new Change.AlterTopic(topic, groupId, settings, before, placed), answer));
+        List<List<NodeId>> placed = place(added, existing.get().replicationFactor());
+        propose(new Change.AlterTopic(topic, groupId, settings, before, placed), answer);
     }
 
     /** @param groupId the expected group id of partition 0; 0 matches any */
@@ -379,37 +369,10 @@ public final class MetadataService implements ReplicaListener {
         }
     }
 
-    /** Places new partitions. Refuses if a chosen node would exceed its limit on open files. */
-    private void placeOrRefuse(
-            String topic,
-            int count,
-            int replicationFactor,
-            Consumer<Outcome> answer,
-            Consumer<List<List<NodeId>>> onPlaced) {
+    private List<List<NodeId>> place(int count, int replicationFactor) {
         List<List<NodeId>> existing = new ArrayList<>(machine.partitions());
         machine.allPartitions().forEach(partition -> existing.add(partition.replicas()));
-        Placement placement = new Placement(
-                reconciler.holders(), existing, node -> peers.fileRoom(node).replicas());
-        List<List<NodeId>> placed = placement.place(count, replicationFactor);
-        placement
-                .overfull(placed)
-                .ifPresentOrElse(
-                        node -> answer.accept(
-                                new Outcome.Refused(tooFewFiles(topic, node, placement.replicasOn(node)))),
-                        () -> onPlaced.accept(placed));
-    }
-
-    private Refusal tooFewFiles(String topic, NodeId node, int replicas) {
-        FileRoom room = peers.fileRoom(node);
-        return Refusal.of(
-                        Reason.CHANGE_REFUSED,
-                        "topic \"" + topic + "\" does not fit: node " + node.value() + " would hold " + replicas
-                                + " partitions, and the " + room.files()
-                                + " files that it may have open (ulimit -n) are"
-                                + " enough for " + room.replicas()
-                                + "; raise its limit and restart it, add a node, or ask for fewer partitions")
-                .with("topic", topic)
-                .with("node", node.value());
+        return new Placement(reconciler.holders(), existing).place(count, replicationFactor);
     }
 
     // ---- checks

@@ -23,8 +23,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * The registry of nodes, topics, placements and users. Its state depends only on the metadata group's log.
@@ -45,6 +45,7 @@ public final class MetadataStateMachine implements StateMachine {
     private final FeatureLevel featureLevel = new FeatureLevel();
     private final SortedMap<String, TopicState> topics = new TreeMap<>();
     private AccessState access = new AccessState();
+    private final PartitionIndex index = new PartitionIndex();
     private long nextGroupId = 1;
     private int partitions;
 
@@ -115,14 +116,12 @@ public final class MetadataStateMachine implements StateMachine {
 
     /** Returns the topic and number of the partition with this group id; empty if there is none. */
     public Optional<GroupName> nameOf(long groupId) {
-        for (TopicState topic : topics.values()) {
-            for (int number = 0; number < topic.partitions().size(); number++) {
-                if (topic.partitions().get(number).groupId() == groupId) {
-                    return Optional.of(new GroupName(groupId, topic.name(), number));
-                }
-            }
-        }
-        return Optional.empty();
+        return index.nameOf(groupId);
+    }
+
+    /** Returns a read-only view of the group ids of the partitions that are not settled. */
+    public SortedSet<Long> movingGroups() {
+        return index.moving();
     }
 
     /** Empty if there is no such partition. */
@@ -137,12 +136,9 @@ public final class MetadataStateMachine implements StateMachine {
 
     /** Returns those of the group ids that belong to deleted partitions, as far as the log is applied. */
     public List<Long> deletedAmong(List<Long> groupIds) {
-        TreeSet<Long> registered = new TreeSet<>();
-        for (TopicState topic : topics.values()) {
-            topic.partitions().forEach(partition -> registered.add(partition.groupId()));
-        }
+
         return groupIds.stream()
-                .filter(id -> id > 0 && hasGiven(id) && !registered.contains(id))
+                .filter(id -> id > 0 && hasGiven(id) && nameOf(id).isEmpty())
                 .toList();
     }
 
@@ -202,11 +198,11 @@ public final class MetadataStateMachine implements StateMachine {
         featureLevel.restore(registry.featureLevel());
         access = registry.access();
         topics.clear();
-        registry.topics().forEach(topic -> topics.put(topic.name(), topic));
+        before.forEach(index::remove);
+        partitions = 0;
+        registry.topics().forEach(this::put);
         nextGroupId = registry.nextGroupId();
-        partitions = topics.values().stream()
-                .mapToInt(topic -> topic.partitions().size())
-                .sum();
+
         for (TopicState topic : before) {
             if (topic(topic.name())
                     .filter(now -> groupOf(now) == groupOf(topic))
@@ -271,12 +267,13 @@ public final class MetadataStateMachine implements StateMachine {
         if (lost) {
             // The node's replicas are lost. It gets a new tenure in all its partitions at once.
             for (TopicState topic : List.copyOf(topics.values())) {
-                TopicState changed = topic;
-                for (int number = 0; number < topic.partitions().size(); number++) {
-                    changed =
-                            changed.with(number, topic.partitions().get(number).readmit(admit.node()));
-                }
-                topics.put(topic.name(), changed);
+                put(new TopicState(
+                        topic.name(),
+                        topic.replicationFactor(),
+                        topic.settings(),
+                        topic.partitions().stream()
+                                .map(partition -> partition.readmit(admit.node()))
+                                .toList()));
             }
         }
         return outcome;
@@ -362,6 +359,7 @@ public final class MetadataStateMachine implements StateMachine {
             return new Outcome.Refused(wrongGroup.get());
         }
         topics.remove(delete.topic());
+        index.remove(topic);
         partitions -= topic.partitions().size();
         return new Outcome.TopicDeleted(topic);
     }
@@ -376,6 +374,7 @@ public final class MetadataStateMachine implements StateMachine {
 
     private Outcome put(TopicState topic) {
         TopicState before = topics.put(topic.name(), topic);
+        index.put(topic, before == null ? List.of() : before.partitions());
         partitions += topic.partitions().size()
                 - (before == null ? 0 : before.partitions().size());
         return new Outcome.TopicChanged(topic);
@@ -400,9 +399,11 @@ public final class MetadataStateMachine implements StateMachine {
             return Optional.of(tooMany("a topic has 1 to " + MetadataLimits.MAX_PARTITIONS_PER_TOPIC
                     + " partitions, not " + ((long) existing + added)));
         }
-        if ((long) partitions + added > MetadataLimits.MAX_PARTITIONS) {
-            return Optional.of(tooMany("the cluster has " + partitions + " partitions and allows at most "
-                    + MetadataLimits.MAX_PARTITIONS + "; " + added + " more are too many"));
+        int most = MetadataLimits.maxPartitions(featureLevel);
+        if ((long) partitions + added > most) {
+            return Optional.of(tooMany("the cluster has " + partitions + " partitions and allows at most " + most
+                    + (most < MetadataLimits.MAX_PARTITIONS ? " until all its nodes run this release" : "") + "; "
+                    + added + " more are too many"));
         }
         return Optional.empty();
     }

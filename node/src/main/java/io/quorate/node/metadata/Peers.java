@@ -2,7 +2,6 @@
 package io.quorate.node.metadata;
 
 import io.quorate.node.seam.Clock;
-import io.quorate.node.seam.FileRoom;
 import io.quorate.raft.log.NodeId;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -32,7 +31,6 @@ public final class Peers {
         String secondAddress = "";
         long secondNanos;
         OptionalInt featureLevel = OptionalInt.empty();
-        FileRoom fileRoom = FileRoom.UNLIMITED;
     }
 
     private final Clock clock;
@@ -115,16 +113,6 @@ public final class Peers {
     public OptionalInt featureLevel(NodeId node) {
         Peer peer = peers.get(node);
         return peer == null ? OptionalInt.empty() : peer.featureLevel;
-    }
-
-    public void onFileRoom(NodeId node, FileRoom room) {
-        peer(node).fileRoom = room;
-    }
-
-    /** Returns the node's limit on open files; unlimited if it has not reported one since this node started. */
-    public FileRoom fileRoom(NodeId node) {
-        Peer peer = peers.get(node);
-        return peer == null ? FileRoom.UNLIMITED : peer.fileRoom;
     }
 
     /** Returns the node's addresses and disk id; empty if it has not reported them since this node started. */

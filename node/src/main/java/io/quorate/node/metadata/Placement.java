@@ -6,12 +6,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.ToIntFunction;
 
 /**
- * Chooses the nodes for new partitions. It takes the nodes that have room and hold the fewest replicas. Among them, the
+ * Chooses the nodes for new partitions. It takes the nodes that hold the fewest replicas. Among them, the
  * node that is preferred leader least often comes first. Ties are broken by id, so the same registry always gives the
  * same placement.
  */
@@ -20,19 +18,12 @@ public final class Placement {
     /** How often each node is the preferred leader. */
     private final NavigableMap<NodeId, Integer> preferredLeaders = new TreeMap<>();
 
-    private final ToIntFunction<NodeId> room;
-
     /**
      * @param nodes the nodes that may hold replicas
      * @param existing the nodes of each existing partition, with the preferred leader first
      */
     public Placement(Iterable<NodeId> nodes, Iterable<List<NodeId>> existing) {
-        this(nodes, existing, node -> Integer.MAX_VALUE);
-    }
 
-    /** @param room returns how many replicas a node may hold */
-    public Placement(Iterable<NodeId> nodes, Iterable<List<NodeId>> existing, ToIntFunction<NodeId> room) {
-        this.room = room;
         for (NodeId node : nodes) {
             replicas.put(node, 0);
             preferredLeaders.put(node, 0);
@@ -56,8 +47,7 @@ public final class Placement {
      */
     public List<NodeId> place(int replicationFactor) {
         List<NodeId> byLoad = new ArrayList<>(replicas.keySet());
-        byLoad.sort(Comparator.comparing((NodeId node) -> replicas.getOrDefault(node, 0) >= room.applyAsInt(node))
-                .thenComparing(replicas::get)
+        byLoad.sort(Comparator.comparing((NodeId node) -> replicas.getOrDefault(node, 0))
                 .thenComparing(preferredLeaders::get));
         List<NodeId> chosen = byLoad.subList(0, replicationFactor);
         chosen.sort(Comparator.comparing((NodeId node) -> preferredLeaders.getOrDefault(node, 0))
@@ -65,18 +55,6 @@ public final class Placement {
         List<NodeId> placed = List.copyOf(chosen);
         count(placed);
         return placed;
-    }
-
-    /** Returns a node in these placements that has more replicas than it has room for; empty if there is none. */
-    Optional<NodeId> overfull(List<List<NodeId>> placed) {
-        return placed.stream()
-                .flatMap(List::stream)
-                .filter(node -> replicas.getOrDefault(node, 0) > room.applyAsInt(node))
-                .findFirst();
-    }
-
-    int replicasOn(NodeId node) {
-        return replicas.getOrDefault(node, 0);
     }
 
     public List<List<NodeId>> place(int partitions, int replicationFactor) {

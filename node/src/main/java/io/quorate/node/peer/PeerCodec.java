@@ -11,7 +11,6 @@ import io.quorate.internal.v1.VoteAnswer;
 import io.quorate.node.group.MemberId;
 import io.quorate.node.rpc.PayloadBytes;
 import io.quorate.node.seam.ClockReading;
-import io.quorate.node.seam.FileRoom;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
@@ -213,9 +212,7 @@ public final class PeerCodec {
         status.clock().ifPresent(clock -> frame.getClockBuilder()
                 .setWallMs(clock.wallMillis())
                 .setSteadySinceMs(clock.steadySinceMillis()));
-        status.fileRoom()
-                .filter(room -> !room.equals(FileRoom.UNLIMITED))
-                .ifPresent(room -> frame.setMaxReplicas(room.replicas()).setMaxOpenFiles(room.files()));
+
         for (PeerMessage.Leadership leadership : status.leads()) {
             frame.addLeadsBuilder()
                     .setGroupId(leadership.groupId())
@@ -261,8 +258,7 @@ public final class PeerCodec {
                 frame.getPeerAddress(),
                 level("feature_level", frame.getFeatureLevel()),
                 frame.hasClock() ? decode(frame.getClock()) : Optional.empty(),
-                frame.hasLineage() ? LineageCodec.decode(frame.getLineage()) : PeerMessage.Lineage.NONE,
-                frame.getMaxOpenFiles() > 0 ? Optional.of(new FileRoom(frame.getMaxOpenFiles())) : Optional.empty());
+                frame.hasLineage() ? LineageCodec.decode(frame.getLineage()) : PeerMessage.Lineage.NONE);
     }
 
     private static int level(String field, int value) throws MalformedMessageException {

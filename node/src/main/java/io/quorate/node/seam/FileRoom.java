@@ -2,7 +2,7 @@
 package io.quorate.node.seam;
 
 /**
- * Computes how many partitions fit into a process's limit on open files.
+ * Computes how many logs may have open files at the same time. The other logs close theirs.
  *
  * @param files the limit on open files, including sockets
  */
@@ -10,11 +10,8 @@ public record FileRoom(long files) {
     /** Used when the limit is unknown. */
     public static final FileRoom UNLIMITED = new FileRoom(Long.MAX_VALUE);
 
-    /** Every log opens the file with its vote, and its active segment twice: for writing and for reading. */
-    private static final int LEAST_FILES_PER_LOG = 3;
-
-    /** A log that is read from its beginning also opens two older segments. */
-    private static final int MOST_FILES_PER_LOG = 5;
+    /** The hard state, the active segment twice, its sector checksums, and two older segments that are read. */
+    private static final int FILES_PER_LOG = 6;
 
     /** A quarter of all files, and at least {@link #LEAST_RESERVED}, is reserved for connections and the JVM. */
     private static final int RESERVED_PART = 4;
@@ -25,13 +22,8 @@ public record FileRoom(long files) {
         return Math.max(0, files - Math.max(files / RESERVED_PART, LEAST_RESERVED));
     }
 
-    /** Returns how many logs can be open without using the reserve. They cannot all be read at the same time. */
-    public long openLogs() {
-        return logFiles() / LEAST_FILES_PER_LOG;
-    }
-
-    /** Returns how many replicas fit even if each opens all the files that it may need. */
-    public int replicas() {
-        return (int) Math.min(logFiles() / MOST_FILES_PER_LOG, Integer.MAX_VALUE);
+    /** Returns how many logs fit without using the reserve; at least one. */
+    public int openLogs() {
+        return (int) Math.max(1, Math.min(logFiles() / FILES_PER_LOG, Integer.MAX_VALUE));
     }
 }

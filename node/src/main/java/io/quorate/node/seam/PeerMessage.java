@@ -43,7 +43,6 @@ public sealed interface PeerMessage {
      * @param featureLevel the highest feature level that the sender's release knows
      * @param clock the sender's wall clock; empty if not reported
      * @param lineage the stamps and origin of the sender's data directory
-     * @param fileRoom the sender's limit on open files; empty if not reported
      */
     record Status(
             String clientAddress,
@@ -56,39 +55,10 @@ public sealed interface PeerMessage {
             String peerAddress,
             int featureLevel,
             Optional<ClockReading> clock,
-            Lineage lineage,
-            Optional<FileRoom> fileRoom)
+            Lineage lineage)
             implements PeerMessage {
         public Status {
             leads = List.copyOf(leads);
-        }
-
-        /** Creates the status of a release that does not report its limit on open files. */
-        public Status(
-                String clientAddress,
-                long incarnation,
-                List<Leadership> leads,
-                boolean complete,
-                boolean diskFull,
-                boolean diskStalled,
-                OptionalInt admission,
-                String peerAddress,
-                int featureLevel,
-                Optional<ClockReading> clock,
-                Lineage lineage) {
-            this(
-                    clientAddress,
-                    incarnation,
-                    leads,
-                    complete,
-                    diskFull,
-                    diskStalled,
-                    admission,
-                    peerAddress,
-                    featureLevel,
-                    clock,
-                    lineage,
-                    Optional.empty());
         }
 
         /** Creates the status of a release without stamps. */
@@ -159,8 +129,7 @@ public sealed interface PeerMessage {
                     peerAddress,
                     featureLevel,
                     clock,
-                    lineage,
-                    fileRoom);
+                    lineage);
         }
     }
 

@@ -53,6 +53,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class QuorateServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(QuorateServer.class);
+    /** These threads mostly wait for the disk, so there are more of them than processors. */
+    private static final int FILES_THREADS = 16;
+
     static final Duration DEFAULT_GRACE = Duration.ofSeconds(5);
 
     /** Time limit for each step of a stop, apart from the grace period for clients. */
@@ -69,6 +72,7 @@ public final class QuorateServer implements AutoCloseable {
     private final WorkerThread readThread;
     private final WorkerThread decodeThread;
     private final WorkerThread backgroundThread;
+    private final WorkerThread filesThreads;
     private final GrpcTransport transport;
     private final CallGate clientGate = new CallGate(this::fail);
     private final CallGate peerGate = new CallGate(this::fail);
@@ -106,6 +110,7 @@ public final class QuorateServer implements AutoCloseable {
         this.readThread = new WorkerThread(threads + "read", this::fail);
         this.decodeThread = new WorkerThread(threads + "decode", this::fail);
         this.backgroundThread = new WorkerThread(threads + "background", this::fail);
+        this.filesThreads = new WorkerThread(threads + "files", FILES_THREADS, this::fail);
         this.transport = new GrpcTransport(
                 settings.clusterId(),
                 self,
@@ -252,10 +257,10 @@ public final class QuorateServer implements AutoCloseable {
         backgroundThread.execute(this::prepare);
         if (!settings.fileRoom().equals(FileRoom.UNLIMITED)) {
             LOG.info(
-                    "node {} may have {} files open (ulimit -n): room for {} partitions, and for connections",
+                    "node {} may have {} files open (ulimit -n): up to {} logs keep theirs open at a time",
                     settings.nodeId().value(),
                     settings.fileRoom().files(),
-                    settings.fileRoom().replicas());
+                    settings.fileRoom().openLogs());
         }
         LOG.info(
                 "node {} takes clients on port {} (as {}), peers on port {}; sockets by {}",
@@ -290,6 +295,7 @@ public final class QuorateServer implements AutoCloseable {
                         flushThread,
                         readThread,
                         backgroundThread,
+                        filesThreads,
                         transport,
                         prng.split(),
                         metrics.map(ReplicaObserver.class::cast).orElse(ReplicaObserver.NONE),
@@ -406,7 +412,8 @@ public final class QuorateServer implements AutoCloseable {
                 peerServer.shutdownNow();
                 await(STEP_TIMEOUT, peerServer::awaitTermination);
             }
-            for (WorkerThread worker : new WorkerThread[] {flushThread, readThread, backgroundThread, decodeThread}) {
+            for (WorkerThread worker :
+                    new WorkerThread[] {flushThread, readThread, filesThreads, backgroundThread, decodeThread}) {
                 await(STEP_TIMEOUT, (time, unit) -> worker.close(Duration.of(time, unit.toChronoUnit())));
             }
             await(STEP_TIMEOUT, disconnected::await);

@@ -23,6 +23,18 @@ final class WorkerThread implements Executor {
                 1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), ServerThreads.forWork(name, onUncaught));
     }
 
+    /** Creates several threads instead, which keep no order. They start on demand, and end when they are idle. */
+    WorkerThread(String name, int threads, Consumer<Throwable> onUncaught) {
+        this.executor = new ThreadPoolExecutor(
+                threads,
+                threads,
+                1,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                ServerThreads.forWork(name, onUncaught));
+        executor.allowCoreThreadTimeOut(true);
+    }
+
     @Override
     public void execute(Runnable task) {
         executor.execute(task);

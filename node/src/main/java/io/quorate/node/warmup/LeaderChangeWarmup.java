@@ -236,7 +236,8 @@ public final class LeaderChangeWarmup {
                     loop,
                     context.disk(),
                     RAFT.electionTimeoutTicks(),
-                    () -> List.of(new LeaderBalancer.Member(partition.replica(), Optional.empty())));
+                    () -> List.of(new LeaderBalancer.Member(partition.replica(), Optional.empty())),
+                    () -> 0);
         }
 
         private boolean leads() {

@@ -204,19 +204,6 @@ class TopicsTest {
     }
 
     @Test
-    @DisplayName("the total number of partitions is limited")
-    void limitOfAllPartitions() {
-        for (int i = 0; i < 4; i++) {
-            cluster.create("t" + i, 1000, 1, 0).value();
-        }
-
-        Refusal refusal = cluster.create("one-more", 1, 1, 0).refusal();
-
-        assertEquals(Reason.INVALID_ARGUMENT, refusal.reason());
-        assertTrue(refusal.message().contains("4000"), refusal.message());
-    }
-
-    @Test
     @DisplayName("the second of two concurrent requests to create the same topic is refused")
     void createdTwice() {
         VirtualNode leader = cluster.metadataLeader();

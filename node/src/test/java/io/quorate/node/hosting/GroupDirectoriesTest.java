@@ -11,6 +11,7 @@ import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.seam.FileRoom;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.HardState;
@@ -41,7 +42,8 @@ class GroupDirectoriesTest {
                 "test",
                 new NodeId(1),
                 SMALL_SEGMENTS,
-                Runnable::run);
+                Runnable::run,
+                FileRoom.UNLIMITED);
     }
 
     /** Writes and forces several segments and a vote. */

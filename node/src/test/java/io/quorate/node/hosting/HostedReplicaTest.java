@@ -39,9 +39,6 @@ class HostedReplicaTest {
     private static final NodeId SELF = new NodeId(1);
     private static final Path DATA = Path.of("/data");
 
-    /** Enough for the connections and one log. */
-    private static final FileRoom ONE_LOG = new FileRoom(195);
-
     private final QueuedLoop loop = new QueuedLoop();
     private final ArrayDeque<Runnable> backgroundTasks = new ArrayDeque<>();
     private final SimulatedDisk disk = new SimulatedDisk(1);
@@ -51,7 +48,8 @@ class HostedReplicaTest {
             "test",
             SELF,
             new LogStoreConfig(4096, 0, 256),
-            Runnable::run);
+            Runnable::run,
+            FileRoom.UNLIMITED);
     private final ReplicaContext context = new ReplicaContext(
             SELF,
             loop.guarded(),
@@ -70,7 +68,7 @@ class HostedReplicaTest {
             ReplicaObserver.NONE);
 
     private final LocalReplicas replicas =
-            new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1), ONE_LOG, (name, log, cores) -> {
+            new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1), (name, log, cores) -> {
                 throw new AssertionError("no coordinator is wanted");
             });
 
@@ -114,30 +112,16 @@ class HostedReplicaTest {
     }
 
     @Test
-    @DisplayName("names the limit while the process may not open more files, and is opened when another log is gone")
-    void waits() {
-        directories.endTenure(7, 0);
-        want(7);
-        want(8);
-
-        assertEquals(Refusal.Reason.REPLICA_FAILED, refusal(8).reason());
-        assertTrue(refusal(8).message().contains("ulimit -n"), refusal(8).message());
-        assertEquals(List.of(8L), shownAsFailed());
-
-        settle();
-        replicas.housekeep();
-
-        assertEquals(Refusal.Reason.NO_LEADER, refusal(8).reason());
-        assertEquals(List.of(), shownAsFailed());
-    }
-
-    @Test
     @DisplayName("is not opened any more when it left the group while it waited for open files")
     void leftWhileItWaited() {
-        directories.endTenure(7, 0);
-        want(7);
+        disk.leaveHandles(0);
         want(8);
         settle();
+        assertEquals(List.of(8L), shownAsFailed());
+        disk.returnHandles();
+        directories.closeUnusedFiles();
+        directories.closeUnusedFiles();
+
         replicas.leave(8, 1);
         int tasks = backgroundTasks.size();
 

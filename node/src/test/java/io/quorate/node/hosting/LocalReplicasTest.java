@@ -40,7 +40,8 @@ class LocalReplicasTest {
             "test",
             SELF,
             new LogStoreConfig(4096, 0, 256),
-            Runnable::run);
+            Runnable::run,
+            FileRoom.UNLIMITED);
     /** The services that only a running replica needs are left out. */
     private final ReplicaContext context = new ReplicaContext(
             SELF,
@@ -59,8 +60,8 @@ class LocalReplicasTest {
             null,
             ReplicaObserver.NONE);
 
-    private final LocalReplicas replicas = new LocalReplicas(
-            context, directories, backgroundTasks::add, new Prng(1), FileRoom.UNLIMITED, (name, log, cores) -> {
+    private final LocalReplicas replicas =
+            new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1), (name, log, cores) -> {
                 throw new AssertionError("no coordinator is wanted");
             });
 

@@ -12,6 +12,7 @@ import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.group.GroupLog;
 import io.quorate.node.group.GroupName;
+import io.quorate.node.seam.FileRoom;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.HardState;
@@ -43,7 +44,8 @@ class TenureFileTest {
                 "test",
                 new NodeId(1),
                 SMALL_SEGMENTS,
-                Runnable::run);
+                Runnable::run,
+                FileRoom.UNLIMITED);
     }
 
     /** Starts the tenure, and stores a vote and an entry. */

@@ -22,9 +22,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -84,6 +87,49 @@ class MetadataStateMachineTest {
     @DisplayName("stops at a command that it does not know instead of skipping it")
     void unknownCommand(String bytes) {
         assertThrows(IllegalArgumentException.class, () -> apply(Payload.utf8(bytes)));
+    }
+
+    private Outcome create(String topic, int partitions) {
+        return apply(new Change.CreateTopic(topic, 3, TopicSettings.DEFAULT, placements(partitions)));
+    }
+
+    @ParameterizedTest(name = "{1} at feature level {0}")
+    @CsvSource({"0, 4000", "1, 12000"})
+    @DisplayName("limits the partitions of the cluster, as the oldest release in it does")
+    void limitByLevel(int level, int limit) {
+        if (level > 0) {
+            apply(new Change.RaiseFeatureLevel(level));
+        }
+        for (int topic = 0; topic < limit / 1_000; topic++) {
+            create("t" + topic, 1_000);
+        }
+
+        String refusal = assertInstanceOf(Outcome.Refused.class, create("one-more", 1))
+                .refusal()
+                .message();
+
+        assertEquals(limit, registry.partitions());
+        assertTrue(refusal.contains("at most " + limit), refusal);
+    }
+
+    @Test
+    @DisplayName("finds a partition by its group id after topics have grown and were deleted")
+    void findsByGroupId() {
+        create("a", 2);
+        create("b", 1);
+        apply(new Change.AlterTopic("a", 0, TopicSettings.Change.NONE, 0, placements(2)));
+        apply(new Change.MovePartition(3, List.of(new NodeId(4)), 0));
+        apply(new Change.MovePartition(5, List.of(new NodeId(4)), 0));
+        apply(new Change.DeleteTopic("b", 0));
+
+        assertEquals(
+                List.of("-", "a0", "a1", "-", "a2", "a3", "-"),
+                LongStream.rangeClosed(0, 6)
+                        .mapToObj(id -> registry.nameOf(id)
+                                .map(name -> name.topic() + name.partition())
+                                .orElse("-"))
+                        .toList());
+        assertEquals(Set.of(5L), registry.movingGroups());
     }
 
     @Test

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
@@ -50,15 +49,20 @@ class PlacementTest {
     }
 
     @Test
-    @DisplayName("skips full nodes while others have room, and reports when all are full")
-    void room() {
-        Placement placement = new Placement(nodes(3), List.of(), node -> node.value() == 1 ? 1 : 3);
+    @DisplayName("a rebalancing spreads 12,000 partitions of three nodes evenly over nine")
+    void rebalancesMany() {
+        List<TopicState.PartitionState> partitions = new ArrayList<>();
+        List<List<NodeId>> places = new Placement(nodes(3), List.of()).place(12_000, 3);
+        places.forEach(place -> partitions.add(new TopicState.PartitionState(partitions.size(), place)));
 
-        List<List<NodeId>> placed = placement.place(7, 1);
+        new Balance(nodes(9), partitions)
+                .plan()
+                .forEach(move -> places.set((int) move.partition().groupId(), move.to()));
 
-        assertEquals(1, placed.stream().filter(List.of(new NodeId(1))::equals).count());
-        assertEquals(Optional.empty(), placement.overfull(placed));
-        assertTrue(placement.overfull(placement.place(1, 1)).isPresent());
+        for (NodeId node : nodes(9)) {
+            assertEquals(
+                    4_000, places.stream().filter(place -> place.contains(node)).count());
+        }
     }
 
     @Test

@@ -58,6 +58,8 @@ public final class SegmentedLog {
      */
     static final int LARGE_FLUSH_BYTES = 128 << 10;
 
+    /** Zeros cost a write and a force of their own, so they pay only for a log that is flushed often. */
+    private static final int FLUSHES_BEFORE_ZEROS = 32;
     /** Below this size, copying here is faster than waking the background thread. */
     private static final int WORTH_EXPECTING_BYTES = 256 << 10;
 
@@ -87,6 +89,8 @@ public final class SegmentedLog {
     private volatile long durableIndex;
     private long unforcedBytes;
     private long averageFlushBytes;
+    /** Counts the flushes since the log was opened. */
+    private long flushes;
 
     /** The cut that undoes a refused append. It must run before the next write; see {@link #takeBack}. */
     private Optional<PlannedCut> pendingUndo = Optional.empty();
@@ -139,6 +143,12 @@ public final class SegmentedLog {
         recovered.gone().forEach(recycler::discardLater);
         if (recovered.damage().isEmpty()) {
             recovered.missingIndexes().forEach(this::writeIndex);
+            fillAhead();
+        }
+    }
+
+    private void fillAhead() {
+        if (!config.startsSmall() || flushes >= FLUSHES_BEFORE_ZEROS) {
             zeroFiller.advance(end());
         }
     }
@@ -300,7 +310,7 @@ public final class SegmentedLog {
         }
         publish();
         if (averageFlushBytes < LARGE_FLUSH_BYTES) {
-            zeroFiller.advance(end());
+            fillAhead();
         }
         if (config.zeroAheadBytes() > 0 && end() > config.segmentBytes() / 2 && !recycler.hasSpare()) {
             next.prepare();
@@ -547,7 +557,7 @@ public final class SegmentedLog {
         hardState.force();
         flushStart = true;
         zeroFiller = zeroFillerFrom(end(), zeroFiller.stepBytes());
-        zeroFiller.advance(end());
+        fillAhead();
     }
 
     /**
@@ -608,6 +618,7 @@ public final class SegmentedLog {
             durableIndex = tally.extent().last().index();
             averageFlushBytes += (unforcedBytes - averageFlushBytes) / 8;
             unforcedBytes = 0;
+            flushes++;
         }
     }
 

@@ -106,6 +106,9 @@ public final class SegmentMaker {
             disk.delete(temporary);
         }
         DiskFile file = disk.create(temporary);
+        if (config.startsSmall()) {
+            return name(file, temporary, header, names);
+        }
         try (DiskFile filled = ZeroFiller.openToFill(disk, temporary, writeUnitBytes)) {
             ZeroFiller.fill(filled, 0, ZeroFiller.initialEnd(config, writeUnitBytes));
         } catch (IOException e) {

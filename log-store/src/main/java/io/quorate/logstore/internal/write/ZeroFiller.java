@@ -32,6 +32,9 @@ public final class ZeroFiller {
     /** The size of the zero-filled part of a new segment, and the initial step size. */
     static final int INITIAL_BYTES = 1 << 20;
 
+    /** A segment that {@link LogStoreConfig#startsSmall} gets no zeros below this size. */
+    private static final int SMALL_SEGMENT_BYTES = 8 << 10;
+
     private static final int BLOCK_BYTES = 4096;
     static final int PIECE_BYTES = 256 << 10;
     /** Filling stops when free space is below this multiple of {@code zeroAheadBytes}. Other logs need the space. */
@@ -140,6 +143,13 @@ public final class ZeroFiller {
 
     /** Starts the next fill if at most half a step of zeros is left after {@code position}. */
     public void advance(long position) {
+        if (config.startsSmall()) {
+            if (position < SMALL_SEGMENT_BYTES) {
+                return;
+            }
+            // The step is doubled below, so the file grows to about twice its data.
+            stepBytes = (int) Math.min(config.zeroAheadBytes(), position / 2);
+        }
         long from = alignUp(Math.max(position, zeroedTo), writeUnitBytes);
         if (config.zeroAheadBytes() == 0 || from >= capBytes || from - position > stepBytes / 2) {
             return;
