@@ -129,6 +129,8 @@
                 <exclude>io/quorate/node/server/**</exclude>
                 <exclude>io/quorate/node/config/YamlSource*</exclude>
                 <exclude>io/quorate/node/http/**</exclude>
+                <exclude>io/quorate/node/tls/**</exclude>
+                <exclude>io/quorate/node/port/**</exclude>
               </excludes>
             </configuration>
           </execution>
@@ -160,6 +162,8 @@
                 <exclude>io/quorate/node/server/**</exclude>
                 <exclude>io/quorate/node/config/**</exclude>
                 <exclude>io/quorate/node/http/**</exclude>
+                <exclude>io/quorate/node/tls/**</exclude>
+                <exclude>io/quorate/node/port/**</exclude>
                 <exclude>io/quorate/node/rpc/**</exclude>
                 <exclude>io/quorate/node/peer/**</exclude>
               </excludes>

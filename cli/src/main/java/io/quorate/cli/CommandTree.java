@@ -9,6 +9,7 @@ import io.quorate.cli.base.Durations;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.Verb;
 import io.quorate.cli.bench.BenchVerb;
+import io.quorate.cli.cert.CertVerb;
 import io.quorate.cli.cluster.ClusterVerb;
 import io.quorate.cli.cluster.HealthVerb;
 import io.quorate.cli.completion.CompletionVerb;
@@ -109,6 +110,7 @@ final class CommandTree {
         verbs.put("cluster", ClusterVerb::create);
         verbs.put("node", NodeVerb::create);
         verbs.put("rebalance", RebalanceVerb::new);
+        verbs.put("cert", CertVerb::create);
         verbs.put("log", LogVerb::create);
         verbs.put("explain", ExplainVerb::new);
         verbs.put("events", EventsVerb::new);

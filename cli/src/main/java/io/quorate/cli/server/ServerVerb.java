@@ -13,6 +13,7 @@ import io.quorate.node.config.NodeConfigLoader;
 import io.quorate.node.server.QuorateServer;
 import io.quorate.node.server.ServerOptions;
 import io.quorate.node.server.ServerStartException;
+import io.quorate.wire.tls.TlsFileException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -154,6 +155,13 @@ public final class ServerVerb extends Verb {
                     e.getMessage() + " (" + rootCause(e) + ")",
                     "client.listen, peer.listen, http.listen and metrics.listen set the addresses;"
                             + " ss -ltnp shows which process uses them",
+                    e);
+        } catch (TlsFileException e) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "CONFIG",
+                    e.getMessage(),
+                    "`quorate cert` creates certificates; docs/tls.md says what a node needs of your own",
                     e);
         } catch (StorageException e) {
             throw new CliException(

@@ -195,6 +195,13 @@ public final class ConfigKeys {
             "Off-heap memory for responses that clients have not read yet. When it is full, reads take"
                     + " turns, and stalled reads end as OVERLOADED. At least `limits.max_batch_bytes`.");
 
+    static final ConfigKey<Integer> MAX_CONNECTIONS = withDefault(
+            "limits.max_connections",
+            integer(16, 1_000_000),
+            NodeConfig.DEFAULT_MAX_CONNECTIONS,
+            "Open connections at the client port. Beyond it, the address with the most loses its newest one."
+                    + " The node allows at most an eighth of its limit on open files.");
+
     static final ConfigKey<Long> EVENTS_MAX_BYTES = withDefault(
             "events.max_bytes",
             bytes(EventRing.MIN_BYTES, EventRing.MAX_BYTES),
@@ -302,6 +309,7 @@ public final class ConfigKeys {
             MAX_INFLIGHT_BYTES,
             MAX_TAIL_BYTES,
             MAX_UNREAD_BYTES,
+            MAX_CONNECTIONS,
             EVENTS_MAX_BYTES,
             SCRUB_BYTES_PER_SECOND,
             SCRUB_INTERVAL_MS,

@@ -29,6 +29,7 @@ import java.util.TreeMap;
  * @param http           empty if HTTP is off
  * @param tls            empty if TLS is off
  * @param adminFile      the file with the password of the first administrator
+ * @param maxConnections limit of the connections at the client port
  */
 public record NodeConfig(
         NodeSettings settings,
@@ -40,7 +41,9 @@ public record NodeConfig(
         boolean faultInjection,
         Optional<HttpConfig> http,
         Optional<TlsConfig> tls,
-        Optional<Path> adminFile) {
+        Optional<Path> adminFile,
+        int maxConnections) {
+    public static final int DEFAULT_MAX_CONNECTIONS = 4_000;
 
     /**
      * Derives the missing defaults, and checks the rules that involve several keys.
@@ -69,7 +72,8 @@ public record NodeConfig(
                 config.get(ConfigKeys.FAULT_INJECTION),
                 HttpConfig.of(config, ownPeerAddress),
                 TlsConfig.of(config),
-                config.find(ConfigKeys.ADMIN_FILE));
+                config.find(ConfigKeys.ADMIN_FILE),
+                config.get(ConfigKeys.MAX_CONNECTIONS));
     }
 
     public String clusterId() {

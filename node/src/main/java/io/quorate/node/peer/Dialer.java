@@ -8,6 +8,8 @@ import io.quorate.node.forward.PeerChannels;
 import io.quorate.node.rpc.GrpcServers;
 import io.quorate.node.rpc.NetworkThread;
 import io.quorate.node.seam.EventLoop;
+import io.quorate.node.tls.NodeTls;
+import io.quorate.raft.log.NodeId;
 import io.quorate.wire.GrpcTarget;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,22 +26,24 @@ final class Dialer {
 
     private final EventLoop loop;
     private final NetworkThread network;
+    private final NodeTls tls;
     private final List<ManagedChannel> channels = new ArrayList<>();
     private volatile boolean closed;
 
-    Dialer(EventLoop loop, NetworkThread network) {
+    Dialer(EventLoop loop, NetworkThread network, NodeTls tls) {
         this.loop = loop;
         this.network = network;
+        this.tls = tls;
     }
 
     /** A channel for one stream of peer messages. */
-    ManagedChannel forPeer(String address) {
-        return open(channelTo(address));
+    ManagedChannel forPeer(NodeId peer, String address) {
+        return open(channelTo(peer, address));
     }
 
     /** A channel for forwarded requests. */
-    ManagedChannel forClients(String address) {
-        return open(channelTo(address)
+    ManagedChannel forClients(NodeId peer, String address) {
+        return open(channelTo(peer, address)
                 .flowControlWindow(PeerChannels.WINDOW_BYTES)
                 .maxInboundMessageSize(MAX_FORWARDED_RESPONSE_BYTES));
     }
@@ -71,7 +75,7 @@ final class Dialer {
         return channel;
     }
 
-    private NettyChannelBuilder channelTo(String address) {
+    private NettyChannelBuilder channelTo(NodeId peer, String address) {
         // Callbacks of the name resolver's thread are handed to the loop; all others are on it already.
         Executor onLoop = task -> {
             if (loop.inEventLoop()) {
@@ -81,11 +85,9 @@ final class Dialer {
             }
         };
         return network.memory()
-                .giveTo(NettyChannelBuilder.forTarget(GrpcTarget.of(address)))
-                .usePlaintext()
+                .giveTo(tls.dial(NettyChannelBuilder.forTarget(GrpcTarget.of(address)), network.channelType(), peer))
                 .proxyDetector(any -> null)
                 .eventLoopGroup(network.group())
-                .channelType(network.channelType())
                 .executor(onLoop)
                 .disableRetry()
                 .disableServiceConfigLookUp()

@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
+import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.quorate.internal.v1.Hello;
@@ -19,11 +20,14 @@ import io.quorate.node.rpc.NetworkThread;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
+import io.quorate.node.tls.CertifiedPeer;
+import io.quorate.node.tls.NodeTls;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -97,12 +101,13 @@ public final class GrpcTransport implements Transport {
             LongSupplier diskId,
             EventLoop loop,
             NetworkThread network,
+            NodeTls tls,
             Prng prng) {
         this.loop = loop;
-        this.dialer = new Dialer(loop, network);
+        this.dialer = new Dialer(loop, network, tls);
         this.prng = prng;
         this.forwardChannels =
-                new ForwardChannels(loop, peer -> dialer.forClients(requireNonNull(addresses.get(peer))));
+                new ForwardChannels(loop, peer -> dialer.forClients(peer, requireNonNull(addresses.get(peer))));
         this.reader = new PeerReader(loop.clock());
         this.handshake = new PeerHandshake(
                 clusterId,
@@ -120,7 +125,7 @@ public final class GrpcTransport implements Transport {
 
     private PeerLink addLink(NodeId peer, String address) {
         addresses.put(peer, address);
-        Supplier<ManagedChannel> dial = () -> dialer.forPeer(addresses.getOrDefault(peer, address));
+        Supplier<ManagedChannel> dial = () -> dialer.forPeer(peer, addresses.getOrDefault(peer, address));
         PeerLink link = new PeerLink(peer, loop, prng.split(), dial, handshake, new Links(), this::maxQueuedBytes);
         links.put(peer, link);
         return link;
@@ -137,7 +142,8 @@ public final class GrpcTransport implements Transport {
 
     /** The service that receives messages on the peer port. Any thread. */
     public BindableService service() {
-        return () -> AliasingMarshaller.applyTo(new PeerHandlers().bindService());
+        return () -> ServerInterceptors.intercept(
+                AliasingMarshaller.applyTo(new PeerHandlers().bindService()), new CertifiedPeer(handshake.clusterId()));
     }
 
     /** The service with which a test cuts this node off from its peers. Any thread. */
@@ -254,12 +260,12 @@ public final class GrpcTransport implements Transport {
         return reader;
     }
 
-    Admission admit(Hello hello) {
+    Admission admit(Hello hello, OptionalInt certified) {
         if (receiver == null || closed) {
             return new Admission.Refused(
                     Status.UNAVAILABLE.withDescription(closed ? "the node is shutting down" : "the node is starting"));
         }
-        Optional<String> objection = handshake.objectionTo(hello);
+        Optional<String> objection = handshake.objectionTo(hello, certified);
         if (objection.isPresent()) {
             return new Admission.Refused(Status.FAILED_PRECONDITION.withDescription(objection.get()));
         }

@@ -9,7 +9,9 @@ import io.quorate.internal.v1.PeerFrame;
 import io.quorate.node.peer.PeerCodec.MalformedMessageException;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.tls.CertifiedPeer;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,7 @@ final class InboundPeerStream implements StreamObserver<PeerFrame> {
     private final PeerLane lane;
     private final StreamObserver<PeerFrame> answers;
     private final EventLoop.Timer helloTimer;
+    private final OptionalInt certified = CertifiedPeer.current();
 
     /** Null until the hello is accepted. */
     private @Nullable PeerLink link;
@@ -93,7 +96,7 @@ final class InboundPeerStream implements StreamObserver<PeerFrame> {
         if (!frame.hasHello()) {
             throw new MalformedMessageException("the first frame of a stream must be a hello");
         }
-        GrpcTransport.Admission admission = transport.admit(frame.getHello());
+        GrpcTransport.Admission admission = transport.admit(frame.getHello(), certified);
         if (admission instanceof GrpcTransport.Admission.Refused refused) {
             refused.answer().ifPresent(answers::onNext);
             close(refused.status());

@@ -12,6 +12,7 @@ import io.grpc.Status;
 import io.quorate.internal.v1.Hello;
 import io.quorate.internal.v1.PeerFrame;
 import io.quorate.node.seam.EventLoop;
+import io.quorate.node.tls.HandshakeFailure;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import java.util.Optional;
@@ -211,7 +212,10 @@ final class OutboundLane {
         @Override
         public void onClose(Status status, Metadata trailers) {
             String description = status.getDescription() == null ? "" : ": " + status.getDescription();
-            failed(status.getCode() + description, status.getCode() == Status.Code.FAILED_PRECONDITION);
+            Optional<String> tls = state == State.UP ? Optional.empty() : HandshakeFailure.describe(status.getCause());
+            failed(
+                    tls.orElse(status.getCode() + description),
+                    tls.isPresent() || status.getCode() == Status.Code.FAILED_PRECONDITION);
         }
 
         private void accepted(Hello hello) {

@@ -6,6 +6,7 @@ import io.quorate.node.feature.Feature;
 import io.quorate.node.group.MemberId;
 import io.quorate.raft.log.NodeId;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
@@ -36,6 +37,15 @@ record PeerHandshake(
                 .setRequiredLevel(requiredLevel.getAsInt())
                 .setProcess(process)
                 .build();
+    }
+
+    /** @param expected the node that the connection is known to be with, by its certificate or because it was dialled */
+    Optional<String> objectionTo(Hello hello, OptionalInt expected) {
+        if (expected.isPresent() && expected.getAsInt() != hello.getNodeId()) {
+            return Optional.of("the connection is with node " + name(expected.getAsInt()) + ", which calls itself "
+                    + name(hello.getNodeId()));
+        }
+        return objectionTo(hello);
     }
 
     /** Returns the reason to reject the sender of {@code hello}; empty if it is accepted. */

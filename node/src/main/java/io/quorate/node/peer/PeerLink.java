@@ -21,6 +21,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -215,7 +216,7 @@ final class PeerLink {
         if (answer.getOtherProcess() != 0) {
             listener.onTurnedAway(this);
         }
-        Optional<String> objection = handshake.objectionTo(answer);
+        Optional<String> objection = handshake.objectionTo(answer, OptionalInt.of(peer.value()));
         if (objection.isEmpty() && isOtherProcess(answer) && isAlive() && (control.isUp() || replicate.isUp())) {
             // The two lanes have reached different processes at the same address.
             listener.onSecondProcess(this, answer.getPeerAddress());

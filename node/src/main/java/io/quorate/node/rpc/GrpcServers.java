@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.rpc;
 
+import io.grpc.ServerCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.net.SocketAddress;
 import java.util.concurrent.TimeUnit;
@@ -49,8 +50,12 @@ public final class GrpcServers {
      * @param unread limits the responses that clients have not read yet
      */
     public static NettyServerBuilder forClients(
-            SocketAddress address, NetworkThread network, int maxBatchBytes, UnreadBudget unread) {
-        return common(address, network)
+            SocketAddress address,
+            ServerCredentials port,
+            NetworkThread network,
+            int maxBatchBytes,
+            UnreadBudget unread) {
+        return common(address, port, network)
                 .intercept(new UnreadAnswers(unread, network))
                 .maxInboundMessageSize(Math.addExact(maxBatchBytes, MESSAGE_MARGIN_BYTES))
                 .permitKeepAliveTime(10, TimeUnit.SECONDS)
@@ -58,8 +63,9 @@ public final class GrpcServers {
     }
 
     /** @param maxBatchBytes largest record batch of the cluster */
-    public static NettyServerBuilder forPeers(SocketAddress address, NetworkThread network, int maxBatchBytes) {
-        return common(address, network)
+    public static NettyServerBuilder forPeers(
+            SocketAddress address, ServerCredentials port, NetworkThread network, int maxBatchBytes) {
+        return common(address, port, network)
                 .maxInboundMessageSize(
                         Math.addExact(Math.max(maxBatchBytes, MAX_PEER_FRAME_BYTES), MESSAGE_MARGIN_BYTES))
                 // Half of the peers' ping interval, because their clocks may run differently.
@@ -68,9 +74,9 @@ public final class GrpcServers {
     }
 
     /** HTTP/2 frames keep their default size of 16 KiB. Larger frames cost the event loop more time per byte. */
-    private static NettyServerBuilder common(SocketAddress address, NetworkThread network) {
+    private static NettyServerBuilder common(SocketAddress address, ServerCredentials port, NetworkThread network) {
         return network.memory()
-                .giveTo(NettyServerBuilder.forAddress(address))
+                .giveTo(NettyServerBuilder.forAddress(address, port))
                 .bossEventLoopGroup(network.group())
                 .workerEventLoopGroup(network.group())
                 .channelType(network.serverChannelType())

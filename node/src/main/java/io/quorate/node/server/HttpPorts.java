@@ -44,6 +44,7 @@ final class HttpPorts implements Backend {
     private static final int FILES_PER_CONNECTION = 8;
 
     private final ServerOptions options;
+    private final Entrances entrances;
     private final int clientPort;
     private final NodeMetrics metrics;
     private final Supplier<CompletableFuture<ClusterView>> view;
@@ -60,8 +61,13 @@ final class HttpPorts implements Backend {
 
     /** @param view asks the node's own loop for its view of the cluster */
     HttpPorts(
-            ServerOptions options, int clientPort, NodeMetrics metrics, Supplier<CompletableFuture<ClusterView>> view) {
+            ServerOptions options,
+            Entrances entrances,
+            int clientPort,
+            NodeMetrics metrics,
+            Supplier<CompletableFuture<ClusterView>> view) {
         this.options = options;
+        this.entrances = entrances;
         this.clientPort = clientPort;
         this.metrics = metrics;
         this.view = view;
@@ -118,11 +124,10 @@ final class HttpPorts implements Backend {
         if (open == null) {
             InetAddress bound = options.clientListen().getAddress();
             InetAddress host = bound.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : bound;
+            NettyChannelBuilder own = NettyChannelBuilder.forAddress(new InetSocketAddress(host, clientPort));
             open = loop.memory()
-                    .giveTo(NettyChannelBuilder.forAddress(new InetSocketAddress(host, clientPort)))
-                    .usePlaintext()
+                    .giveTo(entrances.clients().dialFromInside(own, loop.channelType()))
                     .eventLoopGroup(loop.group())
-                    .channelType(loop.channelType())
                     .executor(loop)
                     .disableRetry()
                     .flowControlWindow(WINDOW_BYTES)

@@ -12,6 +12,7 @@ import io.quorate.node.NodeSettings;
 import io.quorate.node.forward.Addressee;
 import io.quorate.node.forward.Forwarder;
 import io.quorate.node.peer.GrpcTransport;
+import io.quorate.node.port.OpenCalls;
 import io.quorate.node.rpc.CallGate;
 import io.quorate.node.rpc.GrpcServers;
 import io.quorate.node.rpc.UnreadAnswers;
@@ -33,6 +34,7 @@ final class Listeners {
     private static final long UNFINISHED_PEER_BYTES = 32 << 20;
 
     private final ServerOptions options;
+    private final Entrances entrances;
     private final NodeSettings settings;
     private final NettyEventLoop loop;
     private final GrpcTransport transport;
@@ -44,12 +46,14 @@ final class Listeners {
 
     Listeners(
             ServerOptions options,
+            Entrances entrances,
             NettyEventLoop loop,
             GrpcTransport transport,
             UnreadBudget unread,
             CallGate clientGate,
             List<BindableService> services) {
         this.options = options;
+        this.entrances = entrances;
         this.settings = options.settings();
         this.loop = loop;
         this.transport = transport;
@@ -64,7 +68,9 @@ final class Listeners {
     /** Opens the client port: the services for clients, health and reflection. */
     Server openForClients(HealthReporter health) {
         InetSocketAddress address = options.clientListen();
-        NettyServerBuilder server = GrpcServers.forClients(address, loop, settings.maxTopicBatchBytes(), unread);
+        NettyServerBuilder server = GrpcServers.forClients(
+                address, entrances.clients().credentials(), loop, settings.maxTopicBatchBytes(), unread);
+        server.intercept(new OpenCalls(loop, loop, OpenCalls.MAX_CALLS));
         long unfinishedBytes = Math.max(MIN_UNFINISHED_CLIENT_BYTES, settings.maxInflightBytes());
         RequestGuard guard = new RequestGuard(server, loop, loop.clock(), unfinishedBytes);
         services.forEach(service -> guard.addService(ServerInterceptors.intercept(service, forwarder)));
@@ -82,7 +88,8 @@ final class Listeners {
     /** Opens the peer port: peers, forwarded requests and, if asked for, fault injection. */
     Server openForPeers(CallGate gate) {
         InetSocketAddress address = options.peerListen();
-        NettyServerBuilder server = GrpcServers.forPeers(address, loop, settings.maxTopicBatchBytes());
+        NettyServerBuilder server =
+                GrpcServers.forPeers(address, entrances.peers().credentials(), loop, settings.maxTopicBatchBytes());
         RequestGuard guard = new RequestGuard(server, loop, loop.clock(), UNFINISHED_PEER_BYTES);
         guard.addPeerService(ServerInterceptors.intercept(transport.service(), gate));
         if (options.faultInjection()) {

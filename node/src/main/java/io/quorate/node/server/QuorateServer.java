@@ -22,6 +22,7 @@ import io.quorate.node.rpc.TopicGrpcService;
 import io.quorate.node.rpc.UnreadBudget;
 import io.quorate.node.rpc.log.LogGrpcService;
 import io.quorate.node.seam.FileRoom;
+import io.quorate.node.tls.NodeTls;
 import io.quorate.node.warmup.LeaderChangeWarmup;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
@@ -73,6 +74,7 @@ public final class QuorateServer implements AutoCloseable {
     private final WorkerThread decodeThread;
     private final WorkerThread backgroundThread;
     private final WorkerThread filesThreads;
+    private final Entrances entrances;
     private final GrpcTransport transport;
     private final CallGate clientGate = new CallGate(this::fail);
     private final CallGate peerGate = new CallGate(this::fail);
@@ -105,12 +107,16 @@ public final class QuorateServer implements AutoCloseable {
         this.settings = options.settings();
         NodeId self = settings.nodeId();
         String threads = "quorate-" + self + "-";
+        NodeTls tls = options.tls()
+                .map(config -> NodeTls.load(config, settings.clusterId(), self))
+                .orElse(NodeTls.OFF);
         this.loop = new NettyEventLoop(threads + "loop", this::fail);
         this.flushThread = new WorkerThread(threads + "flush", this::fail);
         this.readThread = new WorkerThread(threads + "read", this::fail);
         this.decodeThread = new WorkerThread(threads + "decode", this::fail);
         this.backgroundThread = new WorkerThread(threads + "background", this::fail);
         this.filesThreads = new WorkerThread(threads + "files", FILES_THREADS, this::fail);
+        this.entrances = new Entrances(options, tls, loop, ServerThreads.forWork(threads + "tls", this::fail));
         this.transport = new GrpcTransport(
                 settings.clusterId(),
                 self,
@@ -118,6 +124,7 @@ public final class QuorateServer implements AutoCloseable {
                 () -> runtime().incarnation(),
                 loop,
                 loop,
+                tls,
                 prng.split());
         this.log = new LogGrpcService(this::api, loop, decodeThread, settings.maxTopicBatchBytes());
         this.groups = new GroupGrpcService(this::api, loop);
@@ -130,6 +137,7 @@ public final class QuorateServer implements AutoCloseable {
      * may be no leader yet; see {@link #awaitReady}.
      *
      * @throws ServerStartException if an address cannot be listened on
+     * @throws io.quorate.wire.tls.TlsFileException if a certificate or key is unusable
      * @throws io.quorate.logstore.StorageException if the data directory is in use, of another node, or unreadable
      */
     public static QuorateServer start(ServerOptions options) {
@@ -243,14 +251,19 @@ public final class QuorateServer implements AutoCloseable {
                 groups,
                 new TopicGrpcService(this::api),
                 new ClusterGrpcService(this::api, ServerVersion.current()));
-        Listeners listeners = new Listeners(options, loop, transport, unread, clientGate, services);
+        entrances.start();
+        Listeners listeners = new Listeners(options, entrances, loop, transport, unread, clientGate, services);
         clientServer = listeners.openForClients(health);
         peerServer = listeners.openForPeers(peerGate);
         settings = withActualPorts(settings, clientServer.getPort(), peerServer.getPort());
         peerGate.open();
         onLoop(() -> startRuntime(wrap));
         http = metrics.map(counted -> new HttpPorts(
-                options, clientPort(), counted, () -> CompletableFuture.supplyAsync(() -> api().view(), loop)));
+                options,
+                entrances,
+                clientPort(),
+                counted,
+                () -> CompletableFuture.supplyAsync(() -> api().view(), loop)));
         http.ifPresent(HttpPorts::open);
         clientGate.open();
         loop.execute(() -> health.watch(this::api));
@@ -286,6 +299,7 @@ public final class QuorateServer implements AutoCloseable {
 
     /** Runs on the loop, so that no other task of the node runs during recovery. */
     private void startRuntime(UnaryOperator<NodeRuntime.Seams> wrap) {
+        PrivateDirectory data = new PrivateDirectory(options.dataDirectory());
         runtime = new NodeRuntime(
                 settings,
                 wrap.apply(new NodeRuntime.Seams(
@@ -302,6 +316,7 @@ public final class QuorateServer implements AutoCloseable {
                         this::fail)));
         runtime.start();
         runtimeStarted = true;
+        data.protect(options.tls().isPresent());
     }
 
     /** The gates and the transport let no request through before the runtime exists. */
@@ -416,6 +431,7 @@ public final class QuorateServer implements AutoCloseable {
                     new WorkerThread[] {flushThread, readThread, filesThreads, backgroundThread, decodeThread}) {
                 await(STEP_TIMEOUT, (time, unit) -> worker.close(Duration.of(time, unit.toChronoUnit())));
             }
+            await(STEP_TIMEOUT, entrances::close);
             await(STEP_TIMEOUT, disconnected::await);
             await(STEP_TIMEOUT, transport::awaitClosed);
             loop.close(withinDeadline(STEP_TIMEOUT));

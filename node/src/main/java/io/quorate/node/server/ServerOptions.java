@@ -28,6 +28,7 @@ import java.util.function.Consumer;
  * @param http the options of the HTTP port; empty if HTTP is off
  * @param tls empty if TLS is off
  * @param adminFile the file with the password of the first administrator
+ * @param maxConnections limit of the connections at the client port
  */
 public record ServerOptions(
         NodeSettings settings,
@@ -40,7 +41,8 @@ public record ServerOptions(
         Consumer<Throwable> onFatal,
         Optional<HttpOptions> http,
         Optional<TlsConfig> tls,
-        Optional<Path> adminFile) {
+        Optional<Path> adminFile,
+        int maxConnections) {
     static {
         // Java caches failed name lookups for 10 s and successful ones for 30 s. That is too long, because nodes start
         // in any order and may come back at other addresses. This must run before the process looks up any name.
@@ -78,7 +80,8 @@ public record ServerOptions(
                 onFatal,
                 Optional.empty(),
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                NodeConfig.DEFAULT_MAX_CONNECTIONS);
     }
 
     /** Takes the options from a configuration, and resolves the host names to listen on. */
@@ -99,7 +102,8 @@ public record ServerOptions(
                                 http.allowedOrigins(),
                                 http.maxConnections())),
                 config.tls(),
-                config.adminFile());
+                config.adminFile(),
+                config.maxConnections());
     }
 
     /** Returns a copy that also serves HTTP. */
@@ -129,7 +133,8 @@ public record ServerOptions(
                 onFatal,
                 http,
                 tls,
-                adminFile);
+                adminFile,
+                maxConnections);
     }
 
     /** Returns a copy that listens on any free ports of the same hosts. The advertised addresses stay. */
@@ -145,7 +150,8 @@ public record ServerOptions(
                 onFatal,
                 http.map(options -> options.withListen(anyPort(options.listen()))),
                 tls,
-                adminFile);
+                adminFile,
+                maxConnections);
     }
 
     private static InetSocketAddress anyPort(InetSocketAddress address) {

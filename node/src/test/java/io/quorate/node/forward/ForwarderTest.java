@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Context;
+import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Server;
@@ -290,8 +291,8 @@ class ForwarderTest {
     private Channel serve(LogServiceGrpc.LogServiceImplBase service, ServerInterceptor interceptor, UnreadBudget unread)
             throws IOException {
         InetAddress host = InetAddress.getLoopbackAddress();
-        NettyServerBuilder builder =
-                GrpcServers.forClients(new InetSocketAddress(host, 0), loop, MAX_BATCH_BYTES, unread);
+        NettyServerBuilder builder = GrpcServers.forClients(
+                new InetSocketAddress(host, 0), InsecureServerCredentials.create(), loop, MAX_BATCH_BYTES, unread);
         new RequestGuard(builder, loop, loop.clock(), 64 << 20)
                 .addService(ServerInterceptors.intercept(service, interceptor));
         Server server = builder.build().start();

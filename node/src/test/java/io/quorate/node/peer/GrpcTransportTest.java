@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
+import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
@@ -29,6 +30,7 @@ import io.quorate.node.testing.Await;
 import io.quorate.node.testing.FreePorts;
 import io.quorate.node.testing.RawConnection;
 import io.quorate.node.testing.RecordingObserver;
+import io.quorate.node.tls.NodeTls;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
@@ -112,7 +114,7 @@ class GrpcTransportTest {
         private Node(NodeId id, SortedMap<NodeId, String> addresses, long seed) throws IOException {
             this.id = id;
             loop = new NettyEventLoop("transport-" + id, fatal::set);
-            transport = new GrpcTransport(CLUSTER, id, addresses, () -> 99, loop, loop, new Prng(seed));
+            transport = new GrpcTransport(CLUSTER, id, addresses, () -> 99, loop, loop, NodeTls.OFF, new Prng(seed));
             CallGate gate = new CallGate(fatal::set);
             gate.open();
             address = addresses.get(id);
@@ -120,6 +122,7 @@ class GrpcTransportTest {
                     new InetSocketAddress(
                             InetAddress.getLoopbackAddress(),
                             Integer.parseInt(address.substring(address.indexOf(':') + 1))),
+                    InsecureServerCredentials.create(),
                     loop,
                     1 << 20);
             new RequestGuard(builder, loop, loop.clock(), UNFINISHED_BYTES)

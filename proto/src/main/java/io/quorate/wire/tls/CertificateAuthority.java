@@ -151,9 +151,10 @@ public final class CertificateAuthority {
 
     /** Issues a user's certificate. It cannot be used for a server. */
     public CertifiedKey issueUser(String name) {
-        if (!name.matches("[A-Za-z0-9._@+-]{1,128}")) {
+        if (!name.matches("[A-Za-z0-9][A-Za-z0-9._@-]{0,63}")) {
             throw new IllegalArgumentException(
-                    "a user in a certificate has 1 to 128 characters of [A-Za-z0-9._@+-], not \"" + name + "\"");
+                    "a user's name has 1 to 64 characters of [A-Za-z0-9._@-], first a letter or digit, not \"" + name
+                            + "\"");
         }
         return issue("user " + name, AlternativeNames.of(Identities.user(cluster, name), List.of()), AS_CLIENT);
     }

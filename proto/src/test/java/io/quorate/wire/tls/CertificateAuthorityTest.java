@@ -27,10 +27,10 @@ class CertificateAuthorityTest {
     @DisplayName("issues certificates that stand for one node or one user of one cluster")
     void identities() {
         X509Certificate node = AUTHORITY.issueNode(2, List.of()).certificate();
-        X509Certificate user = AUTHORITY.issueUser("ann+2@example.org").certificate();
+        X509Certificate user = AUTHORITY.issueUser("ann.2@example.org").certificate();
 
         assertEquals(OptionalInt.of(2), Identities.nodeOf(node, "shop_1"));
-        assertEquals(Optional.of("ann+2@example.org"), Identities.userOf(user, "shop_1"));
+        assertEquals(Optional.of("ann.2@example.org"), Identities.userOf(user, "shop_1"));
         assertEquals(OptionalInt.empty(), Identities.nodeOf(node, "shop"));
         assertEquals(
                 OptionalInt.empty(), Identities.nodeOf(AUTHORITY.issueUser("2").certificate(), "shop_1"));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -53,7 +54,11 @@ class UnfinishedRequestsTest {
     @BeforeEach
     void start() throws IOException {
         NettyServerBuilder builder = GrpcServers.forClients(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), loop, MIB, new UnreadBudget(MIB, loop));
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                InsecureServerCredentials.create(),
+                loop,
+                MIB,
+                new UnreadBudget(MIB, loop));
         new RequestGuard(builder, loop, loop.clock(), 2 * MIB).addService(sessions.bindService());
         server = builder.build().start();
         connection = new RawConnection(loop, server.getPort());

@@ -12,6 +12,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.Message;
 import com.google.rpc.ErrorInfo;
+import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
@@ -89,6 +90,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.Timer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -123,7 +125,11 @@ class ClientServicesTest {
         log = new LogGrpcService(() -> node, new FastTimers(loop), Runnable::run, MAX_BATCH_BYTES);
         unread = new UnreadBudget(MAX_UNREAD_BYTES, loop);
         server = GrpcServers.forClients(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), loop, MAX_BATCH_BYTES, unread)
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        InsecureServerCredentials.create(),
+                        loop,
+                        MAX_BATCH_BYTES,
+                        unread)
                 .addService(ServerInterceptors.intercept(log, gate))
                 .addService(ServerInterceptors.intercept(new TopicGrpcService(() -> node), gate))
                 .addService(ServerInterceptors.intercept(new ClusterGrpcService(() -> node, "1.2"), gate))

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.cert;
+
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.Verb;
+import io.quorate.node.group.MemberId;
+import io.quorate.wire.tls.CertificateAuthority;
+import io.quorate.wire.tls.CertifiedKey;
+import io.quorate.wire.tls.Pem;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "cert",
+        header = "Create a private authority, and certificates for nodes and users.",
+        description = "It works on files, without a cluster. See docs/tls.md.")
+public final class CertVerb extends Verb {
+    private CertVerb(CliContext context) {
+        super(context);
+    }
+
+    public static CommandLine create(CliContext context) {
+        return new CommandLine(new CertVerb(context))
+                .addSubcommand(new Init(context))
+                .addSubcommand(new Node(context))
+                .addSubcommand(new Client(context));
+    }
+
+    @Override
+    public Integer call() {
+        throw CliException.usage("cert needs one of init, node, client", "quorate cert --help");
+    }
+
+    @Command(
+            name = "init",
+            header = "Create the authority of a cluster: ca.crt and ca.key.",
+            description = "ca.key can issue a certificate for any node or user. Keep it away from the nodes.")
+    static final class Init extends Issuing {
+        @Parameters(paramLabel = "CLUSTER", description = "The cluster.id of the nodes.")
+        private String cluster = "";
+
+        @Option(names = "--valid-for", paramLabel = "DURATION", description = "Its lifetime. Default: 3650d.")
+        private Duration lifetime = Duration.ofDays(3650);
+
+        Init(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        void issue(Path directory) {
+            requireAbsent(directory, AUTHORITY, "an authority is never replaced; make a new one in another --dir");
+            write(CertificateAuthority.create(cluster, lifetime).own(), directory, AUTHORITY);
+        }
+    }
+
+    /** Issues a certificate with an existing authority. */
+    abstract static class Signing extends Issuing {
+        @Option(
+                names = "--out",
+                paramLabel = "DIR",
+                description = "Write the files here, with a copy of ca.crt if there is none. Default: --dir.")
+        private @Nullable Path out;
+
+        @Option(
+                names = "--valid-for",
+                paramLabel = "DURATION",
+                description = "Its lifetime, at most that of the authority. Default: 365d.")
+        private Duration lifetime = Duration.ofDays(365);
+
+        @Option(names = "--replace", description = "Replace existing files, to renew a certificate.")
+        private boolean replace;
+
+        Signing(CliContext context) {
+            super(context);
+        }
+
+        final void sign(Path directory, String name, Function<CertificateAuthority, CertifiedKey> request) {
+            Path key = directory.resolve(AUTHORITY + KEY);
+            if (Files.notExists(key)) {
+                throw CliException.usage(
+                        "there is no authority: " + key + " does not exist",
+                        "quorate cert init CLUSTER creates one, --dir names another directory");
+            }
+            CertifiedKey authority = CertifiedKey.read(directory.resolve(AUTHORITY + CERTIFICATE), key);
+            CertifiedKey issued =
+                    request.apply(CertificateAuthority.of(authority).validFor(lifetime));
+            Path target = out == null ? directory : context.workingDirectory().resolve(out);
+            if (!replace) {
+                requireAbsent(target, name, "--replace renews the certificate");
+            }
+            write(issued, target, name);
+            Path trusted = target.resolve(AUTHORITY + CERTIFICATE);
+            if (Files.notExists(trusted)) {
+                Pem.write(trusted, authority.chain());
+            } else if (!Pem.certificates(trusted).contains(authority.certificate())) {
+                terminal().err().println("note: " + trusted + " lacks this authority; append its ca.crt to that file");
+            }
+        }
+    }
+
+    @Command(name = "node", header = "Issue the certificate of a node: node-ID.crt and node-ID.key.")
+    static final class Node extends Signing {
+        private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
+
+        @Parameters(paramLabel = "ID", description = "Its node.id.")
+        private int id;
+
+        @Option(
+                names = "--host",
+                paramLabel = "HOST",
+                split = ",",
+                description = "A name or IP address by which clients reach the node, such as that in client.advertise."
+                        + " Repeatable. localhost, 127.0.0.1 and ::1 are always included.")
+        private List<String> hosts = new ArrayList<>();
+
+        Node(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        void issue(Path directory) {
+            if (id < 1 || id > MemberId.MAX_NODE) {
+                throw CliException.usage("a node's id is 1 to " + MemberId.MAX_NODE + ", not " + id, "");
+            }
+            List<String> all = Stream.concat(hosts.stream(), LOOPBACK.stream()).toList();
+            sign(directory, "node-" + id, authority -> authority.issueNode(id, all));
+        }
+    }
+
+    @Command(
+            name = "client",
+            header = "Issue the certificate of a user: user-NAME.crt and user-NAME.key.",
+            description = "It logs in as that user, once `quorate user add` has created the user.")
+    static final class Client extends Signing {
+        @Parameters(paramLabel = "NAME", description = "The user.")
+        private String user = "";
+
+        Client(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        void issue(Path directory) {
+            sign(directory, "user-" + user, authority -> authority.issueUser(user));
+        }
+    }
+}

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.base.ExitCode;
+import io.quorate.node.config.TlsConfig;
+import io.quorate.node.config.TlsMode;
+import io.quorate.node.tls.NodeTls;
+import io.quorate.raft.log.NodeId;
+import io.quorate.wire.tls.Identities;
+import io.quorate.wire.tls.Pem;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@DisplayName("quorate cert")
+class CertVerbsTest {
+    @TempDir
+    Path directory;
+
+    private CliUnderTest.Ran cert(String arguments) {
+        return new CliUnderTest(directory, Map.of()).run(("cert " + arguments).split(" "));
+    }
+
+    @BeforeEach
+    void init() {
+        assertEquals(0, cert("init shop").exitCode());
+    }
+
+    @Test
+    @DisplayName("gives a node all files that it needs, but not the authority's key")
+    void node() {
+        cert("node 2 --host log-2.example,192.0.2.2 --out n2 --valid-for 30d");
+
+        Path out = directory.resolve("n2");
+        TlsConfig files = new TlsConfig(
+                TlsMode.REQUIRE, out.resolve("node-2.crt"), out.resolve("node-2.key"), out.resolve("ca.crt"));
+        Instant expires = NodeTls.load(files, "shop", new NodeId(2))
+                .material()
+                .orElseThrow()
+                .expires();
+        assertEquals(29, Duration.between(Instant.now(), expires).toDays());
+        assertFalse(Files.exists(out.resolve("ca.key")));
+    }
+
+    @Test
+    @DisplayName("replaces a certificate only on request")
+    void renewal() {
+        Path file = directory.resolve("certs/user-ann.crt");
+        cert("client ann");
+        List<X509Certificate> first = Pem.certificates(file);
+        assertEquals(Optional.of("ann"), Identities.userOf(first.get(0), "shop"));
+
+        assertEquals(ExitCode.PRECONDITION, cert("client ann").exitCode());
+        assertEquals(first, Pem.certificates(file));
+        cert("client ann --replace");
+        assertNotEquals(first, Pem.certificates(file));
+    }
+
+    @ParameterizedTest
+    @DisplayName("refuses a mistake by name")
+    @CsvSource({
+        "init shop, 5, never replaced",
+        "init a:b --dir x, 2, 1 to 64 characters",
+        "node 0, 2, 1 to 65535",
+        "node 1 --host n1:7400, 2, without a port",
+        "node 1 --dir x, 2, there is no authority",
+        "client ../ann, 2, first a letter or digit",
+        "client ann --valid-for 40000d, 2, 100 years"
+    })
+    void mistakes(String arguments, int exitCode, String words) {
+        CliUnderTest.Ran ran = cert(arguments);
+
+        assertEquals(exitCode, ran.exitCode());
+        assertTrue(ran.err().contains(words), ran.err());
+    }
+}

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.port;
+
+import io.grpc.ServerCredentials;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.shaded.io.grpc.netty.InternalNettyServerCredentials;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiationEvent;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.shaded.io.grpc.netty.ProtocolNegotiationEvent;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.util.AsciiString;
+
+/**
+ * Keeps a new connection from gRPC until its {@link Port} has admitted it. gRPC's public API cannot serve TLS and
+ * plain text on one port, so this class uses its internal API. {@code SecuredPortTest} shows whether it still works
+ * after an upgrade.
+ */
+final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
+    /** To gRPC every connection is plain, because TLS lies before it in the pipeline. */
+    private final InternalProtocolNegotiator.ProtocolNegotiator plain = InternalProtocolNegotiators.serverPlaintext();
+
+    private final Port port;
+
+    private Negotiator(Port port) {
+        this.port = port;
+    }
+
+    static ServerCredentials credentialsOf(Port port) {
+        return InternalNettyServerCredentials.create(new Negotiator(port));
+    }
+
+    @Override
+    public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+        return new ChannelInboundHandlerAdapter() {
+            @Override
+            public void userEventTriggered(ChannelHandlerContext context, Object event) {
+                if (event instanceof ProtocolNegotiationEvent start) {
+                    port.arrive(context.channel(), attributes -> {
+                        context.pipeline().replace(this, null, plain.newHandler(grpc));
+                        context.fireUserEventTriggered(
+                                InternalProtocolNegotiationEvent.withAttributes(start, attributes));
+                    });
+                } else {
+                    context.fireUserEventTriggered(event);
+                }
+            }
+        };
+    }
+
+    @Override
+    public AsciiString scheme() {
+        return plain.scheme();
+    }
+
+    @Override
+    public void close() {
+        plain.close();
+    }
+}

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.port;
+
+import io.grpc.Attributes;
+import io.grpc.ServerCredentials;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
+import io.grpc.netty.shaded.io.netty.channel.ReflectiveChannelFactory;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.quorate.node.config.TlsMode;
+import io.quorate.node.seam.EventLoop;
+import io.quorate.node.tls.NodeTls;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Admits the connections of one gRPC port, and counts them. Unfinished handshakes have a limit of their own, so they
+ * never take the place of an open connection. Event loop only, unless noted.
+ */
+public final class Port {
+    private static final Logger LOG = LoggerFactory.getLogger(Port.class);
+    private static final int MAX_HANDSHAKES = 1024;
+
+    /** A peer has three connections. */
+    private static final int MAX_PEER_CONNECTIONS = 256;
+
+    /** Strangers must not be able to fill the log. */
+    private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final boolean forPeers;
+    private final NodeTls tls;
+    private final EventLoop loop;
+    private final HandshakeTurns turns;
+    private final FairShares<Channel> arriving;
+    private final FairShares<Channel> open;
+    private final Set<Channel> ownSockets = ConcurrentHashMap.newKeySet();
+    private int plainConnections;
+    private int tlsConnections;
+    private long failedHandshakes;
+    private long refusedConnections;
+    private long nextWarningNanos;
+
+    private Port(boolean forPeers, NodeTls tls, EventLoop loop, Executor worker, int maxConnections) {
+        this.forPeers = forPeers;
+        this.tls = tls;
+        this.loop = loop;
+        this.turns = new HandshakeTurns(loop, worker);
+        this.arriving = new FairShares<>(Math.min(MAX_HANDSHAKES, maxConnections), FairShares.Victim.OLDEST);
+        this.open = new FairShares<>(maxConnections, FairShares.Victim.NEWEST);
+        this.nextWarningNanos = loop.clock().nanoTime();
+    }
+
+    /** Any thread. The worker runs the steps of handshakes. */
+    public static Port forClients(NodeTls tls, EventLoop loop, Executor worker, int maxConnections) {
+        return new Port(false, tls, loop, worker, maxConnections);
+    }
+
+    /** Any thread. With TLS, this port admits only nodes of the cluster, for all of its services. */
+    public static Port forPeers(NodeTls tls, EventLoop loop, Executor worker, int maxConnections) {
+        return new Port(true, tls, loop, worker, Math.min(MAX_PEER_CONNECTIONS, maxConnections));
+    }
+
+    /** Puts this port in front of a gRPC server. Any thread. */
+    public ServerCredentials credentials() {
+        return Negotiator.credentialsOf(this);
+    }
+
+    /**
+     * Lets a channel of this process in without TLS and beyond the limit of connections. The port knows its sockets by
+     * both of their addresses, which no other process can have. The channel gets no identity from this. Any thread.
+     */
+    public NettyChannelBuilder dialFromInside(NettyChannelBuilder channel, Class<? extends Channel> socketType) {
+        ChannelFactory<Channel> sockets = new ReflectiveChannelFactory<>(socketType);
+        return channel.usePlaintext().channelFactory(() -> {
+            Channel socket = sockets.newChannel();
+            ownSockets.removeIf(earlier -> !earlier.isOpen());
+            ownSockets.add(socket);
+            return socket;
+        });
+    }
+
+    public int plainConnections() {
+        return plainConnections;
+    }
+
+    public int tlsConnections() {
+        return tlsConnections;
+    }
+
+    /** Counts failed TLS handshakes, and plain connections that the mode forbids. */
+    public long failedHandshakes() {
+        return failedHandshakes;
+    }
+
+    /** Counts the connections that were closed at a limit. */
+    public long refusedConnections() {
+        return refusedConnections;
+    }
+
+    void arrive(Channel connection, Consumer<Attributes> toGrpc) {
+        connection.pipeline().addFirst(new Arrival(this, connection, turns, toGrpc));
+        arriving.add(connection.remoteAddress(), connection)
+                .ifPresent(loser -> refuse(loser, arriving.limit() + " unfinished handshakes"));
+        connection.closeFuture().addListener(closed -> arriving.remove(connection));
+    }
+
+    boolean takesTls() {
+        return tls.mode() != TlsMode.OFF;
+    }
+
+    boolean takesPlainText(Channel connection) {
+        return tls.mode().takesPlainText() || isOwn(connection);
+    }
+
+    SslContext contextFor(Channel connection) {
+        return tls.accept(connection, forPeers);
+    }
+
+    /** Returns false if there is no place for the connection. It is closed then. */
+    boolean admit(Channel connection, boolean encrypted) {
+        arriving.remove(connection);
+        if (isOwn(connection)) {
+            return true;
+        }
+        count(encrypted, 1);
+        open.add(connection.remoteAddress(), connection)
+                .ifPresent(loser -> refuse(
+                        loser,
+                        open.limit() + " connections" + (forPeers ? "" : " (limits.max_connections, ulimit -n)")));
+        connection.closeFuture().addListener(closed -> {
+            open.remove(connection);
+            count(encrypted, -1);
+        });
+        return connection.isOpen();
+    }
+
+    void failed(Channel connection, String why) {
+        failedHandshakes++;
+        warn(connection, why);
+    }
+
+    private void refuse(Channel connection, String limit) {
+        refusedConnections++;
+        warn(connection, "its address has the most of the " + limit + " that the port allows");
+        // From here the socket closes at once. gRPC would wait for the open calls.
+        connection.pipeline().firstContext().close();
+    }
+
+    private boolean isOwn(Channel accepted) {
+        return ownSockets.stream()
+                .anyMatch(own -> own.isActive()
+                        && accepted.remoteAddress().equals(own.localAddress())
+                        && accepted.localAddress().equals(own.remoteAddress()));
+    }
+
+    private void count(boolean encrypted, int change) {
+        if (encrypted) {
+            tlsConnections += change;
+        } else {
+            plainConnections += change;
+        }
+    }
+
+    private void warn(Channel connection, String why) {
+        long now = loop.clock().nanoTime();
+        if (now - nextWarningNanos >= 0) {
+            nextWarningNanos = now + WARNING_INTERVAL_NANOS;
+            LOG.warn(
+                    "the {} port has dropped a connection from {}: {}",
+                    forPeers ? "peer" : "client",
+                    connection.remoteAddress(),
+                    why);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server;
+
+import io.quorate.node.port.Port;
+import io.quorate.node.seam.EventLoop;
+import io.quorate.node.tls.NodeTls;
+import java.time.Instant;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Sets up the TLS of a server, its threads, and the admission of connections at both gRPC ports. */
+final class Entrances {
+    private static final Logger LOG = LoggerFactory.getLogger(Entrances.class);
+    private static final long REFRESH_MILLIS = 500;
+
+    /** Clients may use half of the open files that a node reserves for connections. */
+    private static final int FILES_PER_CONNECTION = 8;
+
+    /** One for the handshakes of each port, and one for the files. A node without TLS starts none. */
+    private static final int THREADS = 3;
+
+    private final NodeTls tls;
+    private final ScheduledExecutorService workers;
+    private final Port clients;
+    private final Port peers;
+
+    Entrances(ServerOptions options, NodeTls tls, EventLoop loop, ThreadFactory threads) {
+        this.tls = tls;
+        this.workers = new ScheduledThreadPoolExecutor(THREADS, threads, new ThreadPoolExecutor.DiscardPolicy());
+        int room =
+                (int) Math.min(Integer.MAX_VALUE, options.settings().fileRoom().files() / FILES_PER_CONNECTION);
+        this.clients = Port.forClients(tls, loop, workers, Math.min(options.maxConnections(), room));
+        this.peers = Port.forPeers(tls, loop, workers, room);
+    }
+
+    /** Starts to follow the TLS files. */
+    void start() {
+        tls.material().ifPresent(material -> {
+            LOG.info(
+                    "tls.mode is {}, with {}; the certificate is valid until {}",
+                    tls.mode(),
+                    tls.provider(),
+                    material.expires());
+            workers.scheduleWithFixedDelay(this::refresh, 0, REFRESH_MILLIS, TimeUnit.MILLISECONDS);
+        });
+    }
+
+    NodeTls tls() {
+        return tls;
+    }
+
+    Port clients() {
+        return clients;
+    }
+
+    Port peers() {
+        return peers;
+    }
+
+    /** Ends the threads. Returns false on a timeout. */
+    boolean close(long time, TimeUnit unit) throws InterruptedException {
+        workers.shutdown();
+        return workers.awaitTermination(time, unit);
+    }
+
+    private void refresh() {
+        try {
+            tls.refresh(Instant.now());
+        } catch (RuntimeException bug) {
+            // An exception would end the schedule without a word.
+            LOG.error("cannot check the TLS files", bug);
+        }
+    }
+}

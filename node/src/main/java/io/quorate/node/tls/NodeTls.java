@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.tls;
+
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
+import io.grpc.netty.shaded.io.netty.channel.ReflectiveChannelFactory;
+import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
+import io.quorate.node.config.TlsConfig;
+import io.quorate.node.config.TlsMode;
+import io.quorate.raft.log.NodeId;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The TLS of one node: its mode and its current certificates. In mode {@code off} it loads nothing. Thread-safe. */
+public final class NodeTls {
+    public static final NodeTls OFF = new NodeTls(TlsMode.OFF, "", Optional.empty());
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeTls.class);
+
+    private final TlsMode mode;
+    private final String provider;
+    private final Optional<TlsFiles> files;
+    private final CertifiedConnections connections = new CertifiedConnections();
+    private final List<Consumer<TlsMaterial>> listeners = new CopyOnWriteArrayList<>();
+
+    private NodeTls(TlsMode mode, String provider, Optional<TlsFiles> files) {
+        this.mode = mode;
+        this.provider = provider;
+        this.files = files;
+    }
+
+    /** @throws io.quorate.wire.tls.TlsFileException if the files are unusable, or not those of this node */
+    public static NodeTls load(TlsConfig config, String cluster, NodeId self) {
+        if (OpenSsl.isAvailable()) {
+            return load(config, cluster, self, SslProvider.OPENSSL);
+        }
+        LOG.warn(
+                "TLS runs on the JDK, which is slower, because the native library did not load ({}); if the temporary"
+                        + " directory is noexec, name another with -Dio.grpc.netty.shaded.io.netty.native.workdir",
+                String.valueOf(OpenSsl.unavailabilityCause()));
+        return load(config, cluster, self, SslProvider.JDK);
+    }
+
+    static NodeTls load(TlsConfig config, String cluster, NodeId self, SslProvider provider) {
+        String name = provider == SslProvider.JDK ? "JDK" : OpenSsl.versionString();
+        return new NodeTls(config.mode(), name, Optional.of(new TlsFiles(config, cluster, self, provider)));
+    }
+
+    public TlsMode mode() {
+        return mode;
+    }
+
+    /** The library that encrypts: BoringSSL or JDK. Empty if TLS is off. */
+    public String provider() {
+        return provider;
+    }
+
+    /** A new object after each reload. Empty if TLS is off. */
+    public Optional<TlsMaterial> material() {
+        return files.map(TlsFiles::material);
+    }
+
+    /** Why the present files are not in use; empty if they are. */
+    public String reloadProblem() {
+        return files.map(TlsFiles::problem).orElse("");
+    }
+
+    /** The listener runs on the thread that refreshes. */
+    public void onReload(Consumer<TlsMaterial> listener) {
+        listeners.add(listener);
+    }
+
+    /** Takes over changed files, and checks the open connections. It blocks on the disk. One thread at a time. */
+    public void refresh(Instant now) {
+        files.ifPresent(followed -> {
+            TlsMaterial before = followed.material();
+            followed.refresh(now);
+            TlsMaterial current = followed.material();
+            connections.check(current, now);
+            if (current != before) {
+                listeners.forEach(listener -> listener.accept(current));
+            }
+        });
+    }
+
+    /** Returns the context for an accepted connection, and checks that connection at each refresh. */
+    public SslContext accept(Channel connection, boolean fromPeer) {
+        TlsMaterial current = material().orElseThrow();
+        connections.watch(connection, current, !fromPeer);
+        return fromPeer ? current.forPeers() : current.forClients();
+    }
+
+    /** Makes a channel reach only this peer and only with TLS, if the mode dials with TLS. */
+    public NettyChannelBuilder dial(NettyChannelBuilder channel, Class<? extends Channel> socketType, NodeId peer) {
+        if (!mode.dialsTls()) {
+            return channel.channelType(socketType).usePlaintext();
+        }
+        ChannelFactory<Channel> sockets = new ReflectiveChannelFactory<>(socketType);
+        return channel.sslContext(new DialContext(() -> material().orElseThrow().toPeers(), peer))
+                .channelFactory(() -> watched(sockets.newChannel()));
+    }
+
+    private Channel watched(Channel socket) {
+        socket.pipeline().addLast(new ChannelInitializer<>() {
+            @Override
+            protected void initChannel(Channel registered) {
+                connections.watch(registered, material().orElseThrow(), false);
+            }
+        });
+        return socket;
+    }
+}

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.tls;
+
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
+import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSslSessionContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
+import io.quorate.node.config.TlsConfig;
+import io.quorate.raft.log.NodeId;
+import io.quorate.wire.tls.CertifiedKey;
+import io.quorate.wire.tls.Identities;
+import io.quorate.wire.tls.Pem;
+import io.quorate.wire.tls.TlsFileException;
+import io.quorate.wire.tls.Trust;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.Set;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSessionContext;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/** The checked content of a node's three TLS files at one moment, ready for new connections. Immutable. */
+public final class TlsMaterial {
+    /** Tells the JDK to check a certificate as TLS 1.3 does, for no particular key exchange. */
+    static final String ANY_KEY_EXCHANGE = "UNKNOWN";
+
+    private final CertifiedKey own;
+    private final Set<X509Certificate> authorities;
+    private final X509ExtendedTrustManager trust;
+    private final SslProvider provider;
+    private final SslContext forClients;
+    private final SslContext forPeers;
+    private final SslContext toPeers;
+    private final SSLContext jdkContext;
+
+    /** @throws TlsFileException if the other nodes would reject this node with these files */
+    TlsMaterial(TlsConfig files, String cluster, NodeId self, SslProvider provider) {
+        this.own = CertifiedKey.read(files.certFile(), files.keyFile());
+        this.authorities = Set.copyOf(Pem.certificates(files.caFile()));
+        this.trust = Trust.of(List.copyOf(authorities));
+        this.provider = provider;
+        checkName(files, cluster, self);
+        checkChain(files);
+        KeyManager key = own.keyManager();
+        PeerTrust nodes = new PeerTrust(trust, cluster);
+        try {
+            this.forClients =
+                    build(SslContextBuilder.forServer(key).trustManager(trust).clientAuth(ClientAuth.OPTIONAL));
+            this.forPeers =
+                    build(SslContextBuilder.forServer(key).trustManager(nodes).clientAuth(ClientAuth.REQUIRE));
+            this.toPeers = build(SslContextBuilder.forClient().keyManager(key).trustManager(nodes));
+            this.jdkContext = SSLContext.getInstance("TLS");
+            jdkContext.init(new KeyManager[] {key}, new TrustManager[] {trust}, null);
+            limitResumption(jdkContext.getServerSessionContext());
+        } catch (SSLException | GeneralSecurityException failure) {
+            throw new TlsFileException(files.certFile(), "cannot be used for TLS: " + failure.getMessage(), failure);
+        }
+    }
+
+    /** For the client port. A client needs no certificate, but a bad one fails the handshake. */
+    public SslContext forClients() {
+        return forClients;
+    }
+
+    /** For the peer port. Only a node of this cluster completes the handshake. */
+    public SslContext forPeers() {
+        return forPeers;
+    }
+
+    /** The same key and authorities for servers that do not run on Netty. */
+    public SSLContext jdkContext() {
+        return jdkContext;
+    }
+
+    /** The time at which the first certificate of the node's own chain expires. */
+    public Instant expires() {
+        return own.chain().stream()
+                .map(link -> link.getNotAfter().toInstant())
+                .min(Comparator.naturalOrder())
+                .orElseThrow();
+    }
+
+    /** Whether a client or peer with this chain would pass the check of a handshake now. It takes milliseconds. */
+    public boolean trusts(X509Certificate[] chain) {
+        try {
+            trust.checkClientTrusted(chain, ANY_KEY_EXCHANGE);
+            return true;
+        } catch (CertificateException rejected) {
+            return false;
+        }
+    }
+
+    SslContext toPeers() {
+        return toPeers;
+    }
+
+    X509Certificate certificate() {
+        return own.certificate();
+    }
+
+    Set<X509Certificate> authorities() {
+        return authorities;
+    }
+
+    private void checkName(TlsConfig files, String cluster, NodeId self) {
+        if (!Identities.nodeOf(certificate(), cluster).equals(OptionalInt.of(self.value()))) {
+            throw new TlsFileException(
+                    files.certFile(),
+                    "names " + Identities.describe(certificate()) + ", but this node needs the URI "
+                            + Identities.node(cluster, self.value()) + " as a subject alternative name");
+        }
+    }
+
+    private void checkChain(TlsConfig files) {
+        Instant now = Instant.now();
+        Instant begins = certificate().getNotBefore().toInstant();
+        if (now.isBefore(begins) || now.isAfter(expires())) {
+            throw new TlsFileException(
+                    files.certFile(),
+                    "is valid only from " + begins + " to " + expires()
+                            + "; issue a new certificate, or correct this machine's clock");
+        }
+        try {
+            X509Certificate[] chain = own.chain().toArray(X509Certificate[]::new);
+            trust.checkServerTrusted(chain, ANY_KEY_EXCHANGE);
+            trust.checkClientTrusted(chain, ANY_KEY_EXCHANGE);
+        } catch (CertificateException rejected) {
+            throw new TlsFileException(
+                    files.certFile(),
+                    "must come from an authority in " + files.caFile()
+                            + ", include any intermediate certificates, and allow serverAuth and clientAuth: "
+                            + rejected.getMessage(),
+                    rejected);
+        }
+    }
+
+    private SslContext build(SslContextBuilder builder) throws SSLException {
+        SslContext context = GrpcSslContexts.configure(builder, provider)
+                .protocols("TLSv1.3", "TLSv1.2")
+                .build();
+        limitResumption(context.sessionContext());
+        return context;
+    }
+
+    /** A resumed session skips the check of certificates. The JDK has no switch, so its sessions last one second. */
+    private static void limitResumption(SSLSessionContext sessions) {
+        if (sessions instanceof OpenSslSessionContext boringSsl) {
+            boringSsl.setSessionCacheEnabled(false);
+        } else {
+            sessions.setSessionTimeout(1);
+        }
+    }
+}

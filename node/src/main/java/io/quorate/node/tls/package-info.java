@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/**
+ * Which certificate does a node show, and which ones does it trust?
+ *
+ * <p>Read {@link io.quorate.node.tls.NodeTls} first: it keeps the {@link io.quorate.node.tls.TlsMaterial} up to date.
+ * {@code PeerTrust} and {@link io.quorate.node.tls.CertifiedPeer} tie a connection to one node.
+ */
+@NullMarked
+package io.quorate.node.tls;
+
+import org.jspecify.annotations.NullMarked;
