@@ -225,8 +225,7 @@ public final class ConfigKeys {
     static final ConfigKey<HostPort> HTTP_LISTEN = derived(
             "http.listen",
             hostPort(),
-            "Where this node serves the [HTTP API](http.md), health and metrics, without encryption or a "
-                    + "password. Default: nowhere.");
+            "Where this node serves the [HTTP API](http.md), health and metrics. It follows `tls.mode`. Default: nowhere.");
     static final ConfigKey<List<String>> HTTP_ALLOWED_HOSTS = derived(
             "http.allowed_hosts",
             WebNames.HOSTS,
@@ -247,8 +246,7 @@ public final class ConfigKeys {
     static final ConfigKey<HostPort> METRICS_LISTEN = derived(
             "metrics.listen",
             hostPort(),
-            "Where this node serves `/metrics` for Prometheus, over plain HTTP and without a password."
-                    + " Default: nowhere.");
+            "Where this node serves `/metrics` for Prometheus. It follows `tls.mode`." + " Default: nowhere.");
 
     static final ConfigKey<TlsMode> TLS_MODE = derived(
             "tls.mode",
@@ -267,7 +265,7 @@ public final class ConfigKeys {
     static final ConfigKey<Path> ADMIN_FILE = derived(
             "auth.admin_file",
             file(),
-            "The password of the first administrator. A cluster that is founded with it needs"
+            "The first administrator, as the line `name:password`. A cluster that is founded with it needs"
                     + " logins from its first moment. It needs TLS." + " Default: none.");
 
     static final ConfigKey<Boolean> FAULT_INJECTION = withDefault(

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server;
 
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.port.Port;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.tls.NodeTls;
@@ -28,9 +29,11 @@ final class Entrances {
     private final ScheduledExecutorService workers;
     private final Port clients;
     private final Port peers;
+    private final boolean beyondLoopback;
 
     Entrances(ServerOptions options, NodeTls tls, EventLoop loop, ThreadFactory threads) {
         this.tls = tls;
+        this.beyondLoopback = options.listensBeyondLoopback();
         this.workers = new ScheduledThreadPoolExecutor(THREADS, threads, new ThreadPoolExecutor.DiscardPolicy());
         int room =
                 (int) Math.min(Integer.MAX_VALUE, options.settings().fileRoom().files() / FILES_PER_CONNECTION);
@@ -60,6 +63,22 @@ final class Entrances {
 
     Port peers() {
         return peers;
+    }
+
+    /** Event loop only. */
+    ClusterView.PortsView view() {
+        return new ClusterView.PortsView(
+                beyondLoopback,
+                tls.mode().toString(),
+                tls.provider(),
+                tls.material().stream()
+                        .mapToLong(material -> material.expires().toEpochMilli())
+                        .findFirst(),
+                clients.plainConnections() + peers.plainConnections(),
+                clients.tlsConnections() + peers.tlsConnections(),
+                clients.failedHandshakes() + peers.failedHandshakes(),
+                clients.refusedConnections() + peers.refusedConnections(),
+                tls.reloadProblem());
     }
 
     /** Ends the threads. Returns false on a timeout. */

@@ -22,6 +22,8 @@ import io.quorate.node.rpc.TopicGrpcService;
 import io.quorate.node.rpc.UnreadBudget;
 import io.quorate.node.rpc.log.LogGrpcService;
 import io.quorate.node.seam.FileRoom;
+import io.quorate.node.security.FirstAdministrator;
+import io.quorate.node.security.SecuritySetup;
 import io.quorate.node.tls.NodeTls;
 import io.quorate.node.warmup.LeaderChangeWarmup;
 import io.quorate.raft.Prng;
@@ -75,6 +77,7 @@ public final class QuorateServer implements AutoCloseable {
     private final WorkerThread backgroundThread;
     private final WorkerThread filesThreads;
     private final Entrances entrances;
+    private final Optional<FirstAdministrator> firstAdministrator;
     private final GrpcTransport transport;
     private final CallGate clientGate = new CallGate(this::fail);
     private final CallGate peerGate = new CallGate(this::fail);
@@ -107,6 +110,7 @@ public final class QuorateServer implements AutoCloseable {
         this.settings = options.settings();
         NodeId self = settings.nodeId();
         String threads = "quorate-" + self + "-";
+        this.firstAdministrator = options.adminFile().map(AdminFile::read);
         NodeTls tls = options.tls()
                 .map(config -> NodeTls.load(config, settings.clusterId(), self))
                 .orElse(NodeTls.OFF);
@@ -313,7 +317,8 @@ public final class QuorateServer implements AutoCloseable {
                         transport,
                         prng.split(),
                         metrics.map(ReplicaObserver.class::cast).orElse(ReplicaObserver.NONE),
-                        this::fail)));
+                        this::fail)),
+                new SecuritySetup(firstAdministrator, entrances::view));
         runtime.start();
         runtimeStarted = true;
         data.protect(options.tls().isPresent());

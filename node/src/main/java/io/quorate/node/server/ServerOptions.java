@@ -12,6 +12,7 @@ import java.security.Security;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * The options with which a server starts. In an address to listen on, port 0 means any free port.
@@ -152,6 +153,18 @@ public record ServerOptions(
                 tls,
                 adminFile,
                 maxConnections);
+    }
+
+    /** Whether other machines may be able to reach any of the ports. */
+    boolean listensBeyondLoopback() {
+        return Stream.of(
+                        Optional.of(clientListen),
+                        Optional.of(peerListen),
+                        metricsListen,
+                        http.map(HttpOptions::listen))
+                .flatMap(Optional::stream)
+                .anyMatch(address ->
+                        address.isUnresolved() || !address.getAddress().isLoopbackAddress());
     }
 
     private static InetSocketAddress anyPort(InetSocketAddress address) {
