@@ -9,6 +9,7 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.group.ReplicaObserver;
 import io.quorate.node.seam.Clock;
 import io.quorate.node.seam.EventLoop;
+import io.quorate.node.security.SecuritySetup;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import java.io.IOException;
@@ -127,6 +128,9 @@ final class VirtualNode {
     /** Takes effect at the next start. */
     ReplicaObserver observer = ReplicaObserver.NONE;
 
+    /** Takes effect at the next start. */
+    SecuritySetup security = SecuritySetup.NONE;
+
     private final NodeSettings settings;
     private final VirtualTime time;
     private final VirtualNetwork network;
@@ -184,7 +188,8 @@ final class VirtualNode {
                         network.transport(id(), process),
                         prng.split(),
                         observer,
-                        cause -> fatal = cause));
+                        cause -> fatal = cause),
+                security);
         runtime.start();
     }
 

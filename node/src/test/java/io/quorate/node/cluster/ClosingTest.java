@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static io.quorate.node.cluster.SecuredCluster.assertAlways;
+import static io.quorate.node.cluster.SecuredCluster.change;
+import static io.quorate.node.cluster.SecuredCluster.follower;
+import static io.quorate.node.cluster.SecuredCluster.security;
+import static io.quorate.node.cluster.SecuredCluster.serves;
+import static io.quorate.node.cluster.SecuredCluster.start;
+import static io.quorate.node.security.AccessChanges.administrator;
+import static io.quorate.node.security.AccessChanges.user;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.SecurityMode;
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.security.AccessChange;
+import io.quorate.node.security.SecuritySetup;
+import java.util.List;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("A cluster that is being closed")
+class ClosingTest {
+    private final VirtualCluster cluster = new VirtualCluster(3);
+
+    private boolean allServe(String user) {
+        return cluster.running().stream().allMatch(node -> serves(node, user));
+    }
+
+    private void startOpen(SecuritySetup setup) {
+        cluster.all().forEach(node -> start(node, setup));
+        cluster.awaitReady();
+        cluster.topic("orders");
+    }
+
+    @Test
+    @DisplayName("never serves a stranger if it is founded with the administrator's file")
+    void founded() {
+        cluster.all().forEach(node -> start(node, SecuredCluster.WITH_FILE));
+
+        assertAlways(cluster, 3_000, "strangers stay out", () -> cluster.all().stream()
+                .noneMatch(node -> serves(node, "")));
+        assertTrue(allServe("root"));
+    }
+
+    @Test
+    @DisplayName("stays open and stores no user until its last node is upgraded, then takes the file of a follower")
+    void mixedReleases() {
+        cluster.network()
+                .speak((from, to, message) -> message instanceof PeerMessage.Status status && from.value() == 3
+                        ? FeatureLevelTest.asTheFirstRelease(status)
+                        : message);
+        startOpen(SecuritySetup.NONE);
+        VirtualNode withFile = cluster.node(cluster.metadataLeader() == cluster.node(1) ? 2 : 1);
+        withFile.kill();
+        cluster.network().tap((from, message) -> assertFalse(message instanceof PeerMessage.Exchange));
+        start(withFile, SecuredCluster.WITH_FILE);
+        cluster.run(2_000);
+        assertEquals(
+                Reason.FEATURE_NOT_ENABLED,
+                change(cluster, user("ada")).refusal().reason());
+        assertEquals(0, security(withFile).state().revision());
+
+        cluster.network().tap((from, message) -> {});
+        cluster.network().speak((from, to, message) -> message);
+
+        assertAlways(cluster, 7_000, "clients are not interrupted", () -> allServe(""));
+        assertTrue(security(cluster.node(3)).state().user("root").orElseThrow().administrator());
+        assertEquals(
+                List.of("node " + withFile.id().value()
+                        + " has auth.admin_file, but security is not on; run 'quorate security enable'"),
+                withFile.api().view().security().warnings());
+    }
+
+    @Test
+    @DisplayName("waits for a node that is cut off, because that node would stay open")
+    void absentNode() {
+        startOpen(SecuritySetup.NONE);
+        VirtualNode absent = follower(cluster);
+        cluster.network().isolate(absent.id());
+        assertAlways(cluster, 6_000, "without users no node needs a majority", () -> allServe(""));
+        change(cluster, administrator("root")).value();
+        AccessChange close = new AccessChange.SetMode(SecurityMode.ON, "root");
+        assertEquals(Reason.CHANGE_REFUSED, change(cluster, close).refusal().reason());
+
+        cluster.network().heal(absent.id());
+        cluster.run(2_000);
+        change(cluster, close).value();
+
+        cluster.await("the node to close", () -> !serves(absent, "") && allServe("root"));
+    }
+
+    @Test
+    @DisplayName("reports its exposure until it requires both logins and TLS")
+    void exposure() {
+        startOpen(SecuredCluster.withTls("prefer"));
+        VirtualNode node = cluster.metadataLeader();
+        assertTrue(node.api().view().security().exposedWithoutLogin());
+        assertEquals(2, node.api().view().security().warnings().size());
+
+        change(cluster, administrator("root")).value();
+        change(cluster, new AccessChange.SetMode(SecurityMode.ON, "root")).value();
+        assertFalse(node.api().view().security().exposedWithoutLogin());
+        assertTrue(node.api().view().security().warnings().get(0).contains("accepts plain text"));
+
+        node.kill();
+        start(node, SecuredCluster.withTls("require"));
+        cluster.awaitReady();
+        assertEquals(List.of(), node.api().view().security().warnings());
+    }
+}

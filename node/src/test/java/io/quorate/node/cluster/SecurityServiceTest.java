@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static io.quorate.node.cluster.SecuredCluster.security;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.rpc.ErrorMapping;
+import io.quorate.node.security.Security;
+import io.quorate.node.securityrpc.SecurityGrpcService;
+import io.quorate.raft.Prng;
+import io.quorate.v1.CreateTokenResponse;
+import io.quorate.v1.ListTokensResponse;
+import java.lang.reflect.Method;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("The security service")
+class SecurityServiceTest {
+    private final VirtualCluster cluster = SecuredCluster.founded(1);
+    private final Security node = security(cluster.node(1));
+    private final ArrayDeque<Runnable> worker = new ArrayDeque<>();
+    private final Prng prng = new Prng(1);
+    private final SecurityGrpcService service = new SecurityGrpcService(
+            () -> node,
+            () -> "root",
+            Runnable::run,
+            worker::add,
+            bytes -> Arrays.fill(bytes, (byte) prng.nextInt(256)));
+
+    private static final class Call implements StreamObserver<Message> {
+        Message response;
+        Refusal refusal;
+
+        @Override
+        public void onNext(Message message) {
+            response = message;
+        }
+
+        @Override
+        public void onError(Throwable error) {
+            refusal = ErrorMapping.refusalOf(Status.fromThrowable(error), Status.trailersFromThrowable(error))
+                    .orElseThrow();
+        }
+
+        @Override
+        public void onCompleted() {}
+    }
+
+    /** @param request in the text format of protobuf */
+    private Call send(String name, String request) throws Exception {
+        Method method = Stream.of(SecurityGrpcService.class.getMethods())
+                .filter(found -> found.getName().equals(name))
+                .findFirst()
+                .orElseThrow();
+        Call call = new Call();
+        method.invoke(
+                service, TextFormat.parse(request, method.getParameterTypes()[0].asSubclass(Message.class)), call);
+        return call;
+    }
+
+    private Call call(String method, String request) throws Exception {
+        Call call = send(method, request);
+        while (!worker.isEmpty()) {
+            worker.remove().run();
+        }
+        cluster.await("an answer", () -> call.response != null || call.refusal != null);
+        return call;
+    }
+
+    private void assertAnswer(String method, String request, String expected) throws Exception {
+        Call call = call(method, request);
+        assertNull(call.refusal);
+        assertEquals(TextFormat.parse(expected, call.response.getClass()), call.response);
+    }
+
+    private void assertInvalid(String method, String request, String field) throws Exception {
+        Refusal refusal = call(method, request).refusal;
+        assertEquals(field, refusal.metadata().get("field"), request);
+        assertFalse(refusal.message().contains("secret"), refusal.message());
+    }
+
+    @Test
+    @DisplayName("creates, changes and deletes users")
+    void users() throws Exception {
+        assertAnswer("createUser", "user: 'ada' sans: 'DNS:A.example'", "user { name: 'ada' sans: 'dns:a.example' }");
+        assertAnswer(
+                "alterUser",
+                "user: 'ada' disabled: true remove_sans: 'dns:a.EXAMPLE'",
+                "user { name: 'ada' disabled: true }");
+        assertAnswer("deleteUser", "user: 'ada'", "deleted: true");
+        assertAnswer("deleteUser", "user: 'ada'", "deleted: false");
+        call("setPassword", "password: 'open sesame' keep_previous: true");
+
+        assertAnswer("listUsers", "", "users { name: 'root' administrator: true passwords: 2 }");
+        assertTrue(node.state().user("root").orElseThrow().passwords().get(0).matches("open sesame"));
+    }
+
+    @Test
+    @DisplayName("issues a token for the caller, and lists it until it expires")
+    void tokens() throws Exception {
+        CreateTokenResponse created = (CreateTokenResponse) call("createToken", "valid_for_ms: 1000").response;
+        String id = created.getToken().getId();
+        assertTrue(node.state().token(id).orElseThrow().matches(created.getSecret()));
+        assertEquals(
+                ListTokensResponse.newBuilder().addTokens(created.getToken()).build(),
+                call("listTokens", "user: 'root'").response);
+        assertAnswer("listTokens", "user: 'ada'", "");
+
+        cluster.run(1_000);
+
+        assertAnswer("listTokens", "", "");
+        assertAnswer("revokeToken", "id: '" + id + "'", "revoked: true");
+    }
+
+    @Test
+    @DisplayName("tells callers their rules and quota, and explains a decision")
+    void explains() throws Exception {
+        String read = "operation: ACL_OPERATION_READ resource_kind: RESOURCE_KIND_TOPIC ";
+        String rule = "{ principal: '*' " + read + "name: 'or' prefix: true deny: true }";
+        String quota = "{ principal: 'root' connections: 5 }";
+        assertAnswer("addAcls", "acls " + rule + " acls " + rule, "added: 1");
+        assertAnswer("setQuota", "quota " + quota, "quota " + quota);
+
+        assertAnswer(
+                "whoAmI",
+                "",
+                "user { name: 'root' administrator: true passwords: 1 } mode: SECURITY_MODE_ON quota " + quota
+                        + " acls " + rule);
+        assertAnswer(
+                "checkAccess",
+                read + "name: 'orders'",
+                "user: 'root' mode: SECURITY_MODE_ON acl " + rule
+                        + " explanation: 'a rule denies it: deny * to read topic \"or*\"'");
+        assertAnswer("listAcls", "", "acls " + rule);
+        assertAnswer("listQuotas", "", "quotas " + quota);
+        assertAnswer("removeAcls", "acls " + rule, "removed: 1");
+    }
+
+    @Test
+    @DisplayName("names the field of a bad request, and quotes no secret")
+    void invalid() throws Exception {
+        assertInvalid("createUser", "user: 'ada:secret'", "user");
+        assertInvalid("createUser", "user: 'ada' password: ''", "password");
+        assertInvalid("createUser", "user: 'ada' password: 'my secret\\n'", "password");
+        assertInvalid("createUser", "user: 'ada' sans: 'dns:*.example'", "sans");
+        assertInvalid("alterUser", "user: 'root' add_sans: 'uri:urn:quorate:test:node:1'", "add_sans");
+        assertInvalid("alterUser", "user: 'root' keep_passwords: 4294967295", "keep_passwords");
+        assertInvalid("createToken", "valid_for_ms: 18446744073709551615", "valid_for_ms");
+        assertInvalid("createToken", "description: '\\033[2J'", "description");
+        assertInvalid("revokeToken", "id: 'qrt_secret'", "id");
+        assertInvalid("setSecurityMode", "", "mode");
+        assertInvalid("setQuota", "quota { principal: '*' connections: 18446744073709551615 }", "connections");
+        assertInvalid("addAcls", "", "acls");
+        String write = "acls { principal: '*' operation: ACL_OPERATION_WRITE ";
+        assertInvalid("addAcls", write + "}", "resource_kind");
+        assertInvalid("addAcls", write + "resource_kind: RESOURCE_KIND_CLUSTER }", "operation");
+        assertInvalid("addAcls", write + "resource_kind: RESOURCE_KIND_TOPIC name: 'or*' }", "name");
+        assertInvalid("addAcls", write + "resource_kind: RESOURCE_KIND_TOPIC name: '@' prefix: true }", "name");
+    }
+
+    @Test
+    @DisplayName("leaves hashing to its worker, and lets only eight passwords wait")
+    void hashing() throws Exception {
+        for (int i = 0; i < 8; i++) {
+            send("setPassword", "password: 'open sesame'");
+        }
+        assertEquals(
+                Reason.OVERLOADED,
+                send("setPassword", "password: 'open sesame'").refusal.reason());
+
+        worker.remove().run();
+
+        assertNull(send("setPassword", "password: 'open sesame'").refusal);
+    }
+}

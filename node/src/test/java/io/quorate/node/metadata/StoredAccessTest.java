@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.metadata;
+
+import static io.quorate.node.security.AccessChanges.add;
+import static io.quorate.node.security.AccessChanges.administrator;
+import static io.quorate.node.security.AccessChanges.disable;
+import static io.quorate.node.security.AccessChanges.password;
+import static io.quorate.node.security.AccessChanges.quota;
+import static io.quorate.node.security.AccessChanges.remove;
+import static io.quorate.node.security.AccessChanges.token;
+import static io.quorate.node.security.AccessChanges.user;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.node.api.SecurityMode;
+import io.quorate.node.group.UnreadableLogException;
+import io.quorate.node.security.AccessChange;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.GroupSnapshot;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("Users and rights in the registry")
+class StoredAccessTest {
+    private static final Payload VERSION_4 = Payload.wrap(HexFormat.of()
+            .parseHex(
+                    "080410012801325e" // version 4, next group, feature level
+                            + "080510011803" // revision 5, last user 1, mode on
+                            + "221d0a03616461100120012a0b0a016110011a016b2201733205646e733a61" // user
+                            + "2a150a100a017412036164611a02636920012809120168" // token
+                            + "32110a0f0a012a1001180122026f7228013001" // rule
+                            + "3a0d0a036164611001180220032804" // quota
+                    ));
+
+    private static final List<AccessChange> HISTORY = List.of(
+            administrator("ada", "dns:a"),
+            token("t", "ada", 1, 9),
+            add("deny * READ TOPIC or*"),
+            quota("ada", 1, 2, 3, 4),
+            new AccessChange.SetMode(SecurityMode.ON, "ada"));
+
+    private static Payload encode(Change change) {
+        return MetadataCodec.encode(new MetadataCodec.Command(1, change));
+    }
+
+    private static void apply(MetadataStateMachine registry, Change change) {
+        registry.apply(new LogEntry(new EntryId(1, 1), EntryType.COMMAND, 0, 0, 0, encode(change)));
+    }
+
+    @Test
+    @DisplayName("are written and read as a snapshot of version 4")
+    void snapshot() {
+        MetadataStateMachine writer = new MetadataStateMachine((id, outcome) -> {});
+        apply(writer, new Change.RaiseFeatureLevel(1));
+        HISTORY.forEach(change -> apply(writer, new Change.Access(change)));
+        MetadataStateMachine reader = new MetadataStateMachine((id, outcome) -> {});
+        apply(reader, new Change.Access(user("replaced")));
+
+        reader.restore(new GroupSnapshot(new EntryId(1, 6), 0, VERSION_4, Payload.EMPTY));
+
+        assertEquals(VERSION_4, writer.freeze().encode());
+        assertEquals(writer.access().image(), reader.access().image());
+    }
+
+    @Test
+    @DisplayName("have a command for every kind of change, which is read as it was written")
+    void commands() {
+        List<AccessChange> changes = new ArrayList<>(HISTORY);
+        changes.addAll(List.of(
+                new AccessChange.Bootstrap("root", password("b"), true),
+                new AccessChange.AlterUser(
+                        "ada",
+                        Optional.of(true),
+                        Optional.of(false),
+                        List.of("dns:b"),
+                        List.of("dns:a"),
+                        OptionalInt.of(0)),
+                disable("ada"),
+                new AccessChange.SetPassword("ada", password("c"), true),
+                new AccessChange.DeleteUser("ada"),
+                new AccessChange.RevokeToken("t"),
+                remove("allow ada ALL CLUSTER"),
+                quota("*", 0, -1, 3, -1)));
+
+        changes.stream()
+                .map(Change.Access::new)
+                .forEach(change -> assertEquals(
+                        change, MetadataCodec.decode(encode(change)).change()));
+        assertEquals(
+                AccessChange.class.getPermittedSubclasses().length,
+                changes.stream().map(Object::getClass).distinct().count());
+    }
+
+    @Test
+    @DisplayName("stop a node at a change that only a newer release knows")
+    void newerCommand() {
+        assertThrows(
+                UnreadableLogException.class,
+                () -> MetadataCodec.decode(Payload.wrap(HexFormat.of().parseHex("62027a00"))));
+    }
+}
