@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.client.fake.FakeCluster;
 import io.quorate.client.fake.FakeCluster.Step;
 import io.quorate.client.internal.producer.Partitioner;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -121,5 +122,36 @@ class ManyPartitionsTest extends ProducerFixture {
         get(producer.send(LogRecord.of(keys.get(1), new byte[1])));
 
         assertEquals(9 + 2, cluster.awaitReceived(0).size());
+    }
+
+    @Test
+    @DisplayName("collects records for one batch per partition while many partitions wait for a node, and only then")
+    void crowded() throws Exception {
+        int busy = 8;
+        Producer producer = producer(1, busy + 1, ProducerConfig.DEFAULT.withLinger(Duration.ofNanos(1)));
+        List<byte[]> keys = keys(busy + 1);
+        for (int partition = 0; partition < busy; partition++) {
+            cluster.script(new Step.Hold());
+            producer.send(LogRecord.of(keys.get(partition), new byte[1]));
+        }
+        cluster.awaitReceived(busy);
+
+        for (int i = 0; i < 20; i++) {
+            producer.send(LogRecord.of(keys.get(0), new byte[1]));
+            get(producer.send(LogRecord.of(keys.get(busy), new byte[1])));
+        }
+        cluster.node(1).release();
+        producer.flush();
+
+        List<FakeCluster.Received> crowded = cluster.awaitReceived(0);
+        assertTrue(crowded.stream().anyMatch(batch -> batch.header().recordCount() > 1));
+
+        cluster.script(new Step.Hold());
+        producer.send(LogRecord.of(keys.get(0), new byte[1]));
+        cluster.awaitReceived(crowded.size() + 1);
+        producer.send(LogRecord.of(keys.get(0), new byte[1]));
+        get(producer.send(LogRecord.of(keys.get(busy), new byte[1])));
+
+        assertEquals(crowded.size() + 3, cluster.awaitReceived(0).size());
     }
 }

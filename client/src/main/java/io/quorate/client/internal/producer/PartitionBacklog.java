@@ -108,14 +108,15 @@ final class PartitionBacklog {
             return;
         }
         do {
-            fillWindow();
+            fillWindow(session);
         } while (batches.maySend(window()) && sendFirst(session));
     }
 
     /** Takes batches ahead of their turn, so that they are compressed side by side. */
-    private void fillWindow() {
+    private void fillWindow(AppendSession session) {
         while (hasRoom()) {
-            PendingBatch next = accumulator.poll(mayTakeOpen(), scope.spread().settled());
+            PendingBatch next =
+                    accumulator.poll(mayTakeOpen(session), scope.spread().settled());
             if (next == null) {
                 return;
             }
@@ -165,9 +166,17 @@ final class PartitionBacklog {
     }
 
     /** Whether to send a batch that could still take more records. */
-    private boolean mayTakeOpen() {
+    private boolean mayTakeOpen(AppendSession session) {
+        if (isIdle()) {
+            return true;
+        }
         OptionalLong oldest = accumulator.oldestNanos();
-        return isIdle() || oldest.isPresent() && scope.hasLingered(oldest.getAsLong());
+        return !waitsForResult(session) && oldest.isPresent() && scope.hasLingered(oldest.getAsLong());
+    }
+
+    /** Whether the open batch collects records until those under way are answered, instead of for the linger time. */
+    boolean waitsForResult(AppendSession session) {
+        return session.isCrowded() && scope.lingerNanos() > 0;
     }
 
     /** When the batch was begun that could be sent, but waits for more records; empty if there is none. */

@@ -109,11 +109,15 @@ final class PartitionSender implements AppendSession.Listener, PartitionRoute.Ow
     }
 
     private void sendMore(AppendSession open) {
+        if (backlog.sent() == 0 && open.isOpened()) {
+            // The watch may still run from the last batch, but the leader has owed no answer since.
+            watch.ifPresent(LeaderWatch::sign);
+        }
         backlog.sendTo(open);
         if (backlog.sent() > 0 || !open.isOpened()) {
             watch(open);
         }
-        if (backlog.sent() > 0) {
+        if (backlog.sent() > 0 && !backlog.waitsForResult(open)) {
             scheduleLinger();
         }
     }
@@ -232,9 +236,7 @@ final class PartitionSender implements AppendSession.Listener, PartitionRoute.Ow
             onEnded(from, problem.get());
             return;
         }
-        if (backlog.sent() == 0) {
-            watch.ifPresent(LeaderWatch::stop);
-        }
+
         pump();
         keyless.onChange();
     }
@@ -307,6 +309,10 @@ final class PartitionSender implements AppendSession.Listener, PartitionRoute.Ow
                 leave(open, late);
             });
             backlog.giveUp(late);
+        }
+        if (backlog.sent() == 0 && isOpen()) {
+            // Stopped here and not with each result, which would cost a timer per batch.
+            watch.ifPresent(LeaderWatch::stop);
         }
         if (backlog.isEmpty() && isOpen()) {
             return;

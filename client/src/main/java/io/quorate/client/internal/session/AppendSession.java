@@ -39,6 +39,11 @@ public final class AppendSession {
         /** Whether every node that serves this carrier knows conditions, and names a feature that it lacks. */
         boolean isStrict();
 
+        /** See {@link AppendSession#isCrowded}. */
+        default boolean isCrowded() {
+            return false;
+        }
+
         void send(AppendSessionBatch batch);
 
         /** @param answered whether every batch has its result */
@@ -104,6 +109,14 @@ public final class AppendSession {
     /** Whether batches may be sent before the session is opened. The node then refuses those that it cannot take. */
     public boolean takesEarlyBatches() {
         return requireNonNull(carrier).isStrict();
+    }
+
+    /**
+     * Whether many sessions wait for results from this node. It has enough to do then, and more small batches would
+     * only slow it down.
+     */
+    public boolean isCrowded() {
+        return requireNonNull(carrier).isCrowded();
     }
 
     /** When the session was requested. The node's answer is at least this recent. */

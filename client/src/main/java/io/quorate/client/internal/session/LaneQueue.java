@@ -32,7 +32,7 @@ final class LaneQueue {
     }
 
     void add(long lane, AppendSessionBatch batch) {
-        batches.computeIfAbsent(lane, any -> new ArrayDeque<>())
+        batches.computeIfAbsent(lane, any -> new ArrayDeque<>(1))
                 .add(AppendLaneRequest.newBuilder()
                         .setLane(lane)
                         .setBatch(batch)

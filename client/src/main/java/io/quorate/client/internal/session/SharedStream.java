@@ -32,6 +32,8 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
         private final AppendSession session;
         /** Whether the node has answered on this lane since the last sign of life. */
         private boolean served;
+        /** Whether this lane counts among {@link #busyLanes}. */
+        private boolean busy;
 
         private Lane(long number, AppendSession session) {
             this.number = number;
@@ -44,7 +46,20 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
         }
 
         @Override
+        public boolean isCrowded() {
+            return busyLanes >= CROWD_LANES;
+        }
+
+        private void setBusy(boolean now) {
+            if (busy != now) {
+                busy = now;
+                busyLanes += now ? 1 : -1;
+            }
+        }
+
+        @Override
         public void send(AppendSessionBatch batch) {
+            setBusy(true);
             queue.add(number, batch);
             writeSoon();
         }
@@ -52,10 +67,14 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
         @Override
         public void close(boolean answered) {
             lanes.remove(number);
+            setBusy(false);
             queue.cancel(number);
             writeSoon();
         }
     }
+
+    /** From this many busy lanes on, the stream is crowded. */
+    private static final int CROWD_LANES = 8;
 
     /** Every response is a sign of life for all lanes. They are told at most this often. */
     private static final long SIGN_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -70,6 +89,9 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
     private final LaneQueue queue = new LaneQueue();
     /** The epoch of the connection when this stream was last known to work. */
     private long epoch;
+
+    /** The lanes that have batches without a result. */
+    private int busyLanes;
 
     private long lastLane;
     private int maxBatchVersion;
@@ -164,6 +186,7 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
 
     private void deliver(Lane lane, AppendLaneResponse item) {
         if (item.hasEnd()) {
+            lane.setBusy(false);
             lanes.remove(lane.number);
             queue.drop(lane.number);
             writeSoon();
@@ -172,6 +195,9 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
         } else if (item.getResponse().hasOpened() || item.getResponse().getResultsCount() > 0) {
             lane.served = true;
             lane.session.onResponse(item.getResponse());
+            if (!lane.session.hasUnanswered()) {
+                lane.setBusy(false);
+            }
         }
     }
 
