@@ -87,13 +87,15 @@ final class LeaderReach {
             longestWait = Math.max(longestWait, Math.min(ticksWaited, MAX_NORMAL_WAIT_TIMEOUTS * electionTimeoutTicks));
         }
         ticksWaited = waiting;
-        boolean committed = core.lastEntry().term() == ledTerm && core.commitIndex() > core.lastTermStartIndex();
+        boolean committed = (!hasCommitted || leadersWithoutCommit > 0)
+                && core.lastEntry().term() == ledTerm
+                && core.commitIndex() > core.lastTermStartIndex();
         // A group is idle only if no entry waits for its commit.
         if (committed || core.isQuiescent()) {
             hasCommitted = true;
             leadersWithoutCommit = 0;
         }
-        if (core.leader().isPresent() && core.term() > ledTerm) {
+        if (core.term() > ledTerm && core.leader().isPresent()) {
             ledTerm = core.term();
             leadersWithoutCommit += hasCommitted ? 0 : 1;
             hasCommitted = false;

@@ -9,8 +9,10 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
+import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
@@ -53,6 +55,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -101,6 +104,7 @@ class GrpcTransportTest {
         private final NettyEventLoop loop;
         private final GrpcTransport transport;
         private final Server server;
+        private final AtomicInteger frames = new AtomicInteger();
         private final List<PeerMessage> messages = new CopyOnWriteArrayList<>();
         private final List<String> events = new CopyOnWriteArrayList<>();
         private final List<String> starts = new CopyOnWriteArrayList<>();
@@ -127,6 +131,17 @@ class GrpcTransportTest {
                     1 << 20);
             new RequestGuard(builder, loop, loop.clock(), UNFINISHED_BYTES)
                     .addPeerService(ServerInterceptors.intercept(transport.service(), gate));
+            builder.addStreamTracerFactory(new ServerStreamTracer.Factory() {
+                @Override
+                public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+                    return new ServerStreamTracer() {
+                        @Override
+                        public void inboundMessage(int number) {
+                            frames.incrementAndGet();
+                        }
+                    };
+                }
+            });
             server = builder.build().start();
             loop.execute(() -> transport.start(this));
             nodes.add(this);
@@ -259,6 +274,23 @@ class GrpcTransportTest {
 
         assertTrue(node.transport.awaitClosed(30, TimeUnit.SECONDS));
         assertTrue(channel.isTerminated());
+    }
+
+    @Test
+    @DisplayName("sends the entries of a thousand groups in one frame, and their heartbeats in another")
+    void oneFramePerTurn() throws IOException {
+        Node[] pair = connectedPair();
+        List<PeerMessage> turn = new ArrayList<>();
+        for (long group = 1; group <= 1_000; group++) {
+            turn.add(new PeerMessage.ForGroup(group, new AppendRequest(1, EntryId.NONE, List.of(entry(1, 1_024)), 0)));
+            turn.add(new PeerMessage.ForGroup(group, new Heartbeat(1, 0, 1)));
+        }
+        pair[1].frames.set(0);
+
+        pair[0].send(N2, turn);
+
+        Await.until("all messages", () -> pair[1].messages.size() == turn.size());
+        assertEquals(2, pair[1].frames.get());
     }
 
     @Test

@@ -15,6 +15,8 @@ public final class TermStarts {
     private EntryId before;
 
     private long lastIndex;
+    /** The term at {@link #lastIndex}, which most look-ups ask for. */
+    private long lastTerm;
     /** Indexes at which a new term starts, rising. Only the first {@link #size} are used. */
     private long[] starts = new long[8];
     /** The term that starts at the same place of {@link #starts}. */
@@ -26,11 +28,13 @@ public final class TermStarts {
     public TermStarts(EntryId before) {
         this.before = before;
         this.lastIndex = before.index();
+        this.lastTerm = before.term();
     }
 
     public TermStarts copy() {
         TermStarts copy = new TermStarts(before);
         copy.lastIndex = lastIndex;
+        copy.lastTerm = lastTerm;
         copy.starts = starts.clone();
         copy.terms = terms.clone();
         copy.size = size;
@@ -68,6 +72,9 @@ public final class TermStarts {
             throw new IndexOutOfBoundsException(
                     "index " + index + " outside [" + before.index() + ", " + lastIndex + "]");
         }
+        if (index == lastIndex) {
+            return lastTerm;
+        }
         if (index == before.index()) {
             return before.term();
         }
@@ -98,7 +105,7 @@ public final class TermStarts {
         if (id.index() != lastIndex + 1 || id.term() < termAt(lastIndex)) {
             throw new IllegalArgumentException(id + " cannot follow " + last());
         }
-        if (size == 0 || terms[size - 1] != id.term()) {
+        if (size == 0 || lastTerm != id.term()) {
             if (size == starts.length) {
                 starts = Arrays.copyOf(starts, size * 2);
                 terms = Arrays.copyOf(terms, size * 2);
@@ -108,6 +115,7 @@ public final class TermStarts {
             size++;
         }
         lastIndex = id.index();
+        lastTerm = id.term();
     }
 
     /** Adds entries up to {@code toIndex}, all of the same term, which must not be lower than the last one. */
@@ -127,6 +135,7 @@ public final class TermStarts {
         if (fromIndex > lastIndex) {
             return;
         }
+        lastTerm = termAt(fromIndex - 1);
         while (size > 0 && starts[size - 1] >= fromIndex) {
             size--;
         }
