@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntFunction;
 
 /** Servers in this JVM on the loopback interface: real sockets, real files. */
 final class ServerCluster implements AutoCloseable {
@@ -102,9 +103,14 @@ final class ServerCluster implements AutoCloseable {
     }
 
     QuorateServer start(int node) {
-        QuorateServer server = QuorateServer.start(options(node));
+        return start(node, options(node), ServerCluster::connect);
+    }
+
+    /** @param connect opens the test's channel to the client port */
+    QuorateServer start(int node, ServerOptions options, IntFunction<ManagedChannel> connect) {
+        QuorateServer server = QuorateServer.start(options);
         servers.put(node, server);
-        channels.put(node, connect(server.clientPort()));
+        channels.put(node, connect.apply(server.clientPort()));
         return server;
     }
 
