@@ -5,47 +5,77 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.SecurityMode;
 import io.quorate.node.feature.Feature;
+import io.quorate.node.replica.Replica;
 import io.quorate.node.security.AccessChange;
 import io.quorate.raft.log.NodeId;
-import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
-/** Checks that all nodes can follow a change of users or rights, before the leader proposes it. */
+/** Checks that all nodes can follow a change of users or rights, before the leader proposes it. Event loop only. */
 final class AccessConditions {
-    private static final long LEVEL_RETRY_MILLIS = 100;
+    private static final long RETRY_MILLIS = 100;
 
-    private AccessConditions() {}
+    private final MetadataStateMachine registry;
+    private final Replica replica;
+    private final Peers peers;
 
-    static Optional<Refusal> whyNotNow(AccessChange change, MetadataStateMachine registry, Peers peers) {
-        List<NodeId> members = registry.nodes().values().stream()
-                .filter(NodeRecord::isMember)
-                .map(NodeRecord::node)
-                .toList();
+    /** A log that reaches this index shows that security is in use. 0 while it is not. */
+    private long inUseAtIndex;
+
+    AccessConditions(MetadataStateMachine registry, Replica replica, Peers peers) {
+        this.registry = registry;
+        this.replica = replica;
+        this.peers = peers;
+    }
+
+    void onApplied(long appliedIndex) {
+        if (!registry.access().isInUse()) {
+            inUseAtIndex = 0;
+        } else if (inUseAtIndex == 0) {
+            inUseAtIndex = appliedIndex;
+        }
+    }
+
+    Optional<Refusal> whyNotNow(AccessChange change) {
         if (!registry.features().isOn(Feature.SECURITY)) {
-            Refusal refusal = Refusal.of(
-                    Reason.FEATURE_NOT_ENABLED,
-                    "users, rights and quotas need feature level " + Feature.SECURITY.level()
-                            + ", the cluster is at level " + registry.featureLevel()
-                            + "; start every node with a release that has them");
-            // A new cluster raises its level a moment after it is ready.
-            boolean soon =
-                    members.stream().allMatch(node -> peers.featureLevel(node).orElse(0) >= Feature.SECURITY.level());
-            return Optional.of(soon ? refusal.retryAfter(LEVEL_RETRY_MILLIS) : refusal);
+            return Optional.of(notEnabled());
         }
         boolean closes = change instanceof AccessChange.SetMode set
                 && set.mode() == SecurityMode.ON
                 && registry.access().mode() != SecurityMode.ON;
-        return closes
-                ? members.stream().filter(node -> !peers.isUp(node)).findFirst().map(AccessConditions::mayStayOpen)
-                : Optional.empty();
+        return closes ? whyNodeMayStayOpen() : Optional.empty();
     }
 
-    /** A node that was cut off before the first user was created does not know that it has to stop serving. */
-    private static Refusal mayStayOpen(NodeId node) {
+    private Refusal notEnabled() {
+        Refusal refusal = Refusal.of(
+                Reason.FEATURE_NOT_ENABLED,
+                "users, rights and quotas need feature level " + Feature.SECURITY.level() + ", the cluster is at level "
+                        + registry.featureLevel() + "; start every node with a release that has them");
+        // A new cluster raises its level a moment after it is ready.
+        boolean soon = members().allMatch(node -> peers.featureLevel(node).orElse(0) >= Feature.SECURITY.level());
+        return soon ? refusal.retryAfter(RETRY_MILLIS) : refusal;
+    }
+
+    /** A node that has not heard of any user does not know that it must stop serving when it is cut off. */
+    private Optional<Refusal> whyNodeMayStayOpen() {
+        Stream<Refusal> absent = members()
+                .filter(node -> !peers.isUp(node))
+                .map(node -> mayStayOpen(node.value(), "is not in contact", "start it or remove it"));
+        Stream<Refusal> behind = replica.view(0).followers().stream()
+                .filter(follower -> follower.matchIndex() < inUseAtIndex)
+                .map(follower -> mayStayOpen(follower.nodeId(), "has not stored the users", "let it catch up")
+                        .retryAfter(RETRY_MILLIS));
+        return Stream.concat(absent, behind).findFirst();
+    }
+
+    private Stream<NodeId> members() {
+        return registry.nodes().values().stream().filter(NodeRecord::isMember).map(NodeRecord::node);
+    }
+
+    private static Refusal mayStayOpen(int node, String cause, String cure) {
         return Refusal.of(
                         Reason.CHANGE_REFUSED,
-                        "node " + node.value() + " is not in contact and might stay open;"
-                                + " start it or remove it, then switch security on")
-                .with("node", node.value());
+                        "node " + node + " " + cause + " and might stay open; " + cure + ", then switch security on")
+                .with("node", node);
     }
 }

@@ -70,6 +70,7 @@ public final class MetadataService implements ReplicaListener {
     private final Replica replica;
     private final ClusterReconciler reconciler;
     private final CatchUp catchUp;
+    private final AccessConditions accessConditions;
 
     /** By request id: changes proposed by this leader that are not applied yet. */
     private final Map<Long, Consumer<Outcome>> proposed = new LinkedHashMap<>();
@@ -109,6 +110,7 @@ public final class MetadataService implements ReplicaListener {
         this.replica = newReplica.apply(machine, this);
         this.reconciler = new ClusterReconciler(machine, replica, peers, asking, this::propose);
         this.catchUp = new CatchUp(replica, loop);
+        this.accessConditions = new AccessConditions(machine, replica, peers);
     }
 
     public MetadataStateMachine registry() {
@@ -341,7 +343,7 @@ public final class MetadataService implements ReplicaListener {
     /** Changes users, tokens, rules, quotas or the security mode. */
     public void changeAccess(AccessChange change, Consumer<Outcome> answer) {
         whyNotLeading()
-                .or(() -> AccessConditions.whyNotNow(change, machine, peers))
+                .or(() -> accessConditions.whyNotNow(change))
                 .ifPresentOrElse(
                         why -> answer.accept(new Outcome.Refused(why)),
                         () -> propose(new Change.Access(change), answer));
@@ -478,6 +480,7 @@ public final class MetadataService implements ReplicaListener {
     @Override
     public void onApplied(long appliedIndex) {
         hasApplied = true;
+        accessConditions.onApplied(appliedIndex);
         noteRecovery();
         listener.onRegistryChanged();
         List<Runnable> due = List.copyOf(answers);

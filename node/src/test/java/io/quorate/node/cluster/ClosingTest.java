@@ -81,10 +81,12 @@ class ClosingTest {
         startOpen(SecuritySetup.NONE);
         VirtualNode absent = follower(cluster);
         cluster.network().isolate(absent.id());
-        assertAlways(cluster, 6_000, "without users no node needs a majority", () -> allServe(""));
+
         change(cluster, administrator("root")).value();
         AccessChange close = new AccessChange.SetMode(SecurityMode.ON, "root");
-        assertEquals(Reason.CHANGE_REFUSED, change(cluster, close).refusal().reason());
+        assertTrue(change(cluster, close).refusal().message().contains("has not stored the users"));
+        assertAlways(cluster, 6_000, "without users no node needs a majority", () -> allServe(""));
+        assertTrue(change(cluster, close).refusal().message().contains("is not in contact"));
 
         cluster.network().heal(absent.id());
         cluster.run(2_000);

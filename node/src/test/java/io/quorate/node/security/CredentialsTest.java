@@ -12,7 +12,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -21,7 +20,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 @DisplayName("Stored credentials")
 class CredentialsTest {
-    private static final Consumer<byte[]> RANDOM = bytes -> Arrays.fill(bytes, (byte) 7);
+    private static void fill(byte[] bytes) {
+        Arrays.fill(bytes, (byte) 7);
+    }
 
     /** The salt and the first password are those of RFC 7677. Python's hashlib has computed the keys. */
     @ParameterizedTest
@@ -43,7 +44,7 @@ class CredentialsTest {
     @Test
     @DisplayName("match only the whole text of their token")
     void token() {
-        String text = Token.newText(RANDOM);
+        String text = Token.newText(CredentialsTest::fill);
         Token token = Token.of(text, "ada", 0, 10, "");
 
         assertTrue(token.matches(text));
@@ -54,8 +55,8 @@ class CredentialsTest {
     @Test
     @DisplayName("come from an administrator's file with a byte order mark, CRLF and colons")
     void administratorFile() {
-        FirstAdministrator first =
-                FirstAdministrator.parse("\uFEFFroot:sésame: open\r\n\r\n".getBytes(StandardCharsets.UTF_8), RANDOM);
+        FirstAdministrator first = FirstAdministrator.parse(
+                "\uFEFFroot:sésame: open\r\n\r\n".getBytes(StandardCharsets.UTF_8), CredentialsTest::fill);
 
         assertEquals("root", first.user());
         assertTrue(first.password().matches("sésame: open"));
@@ -74,7 +75,8 @@ class CredentialsTest {
     @DisplayName("come from no file of another form, and the message does not quote it")
     void wrongFile(String text, Charset charset, String cause) {
         String message = assertThrows(
-                        IllegalArgumentException.class, () -> FirstAdministrator.parse(text.getBytes(charset), RANDOM))
+                        IllegalArgumentException.class,
+                        () -> FirstAdministrator.parse(text.getBytes(charset), CredentialsTest::fill))
                 .getMessage();
 
         assertTrue(message.contains(cause) && !message.contains("secret"), message);
