@@ -91,7 +91,7 @@ public final class Forwarder implements ServerInterceptor {
             refuse(client, calls.refusal(notLeader));
             return Optional.empty();
         }
-        // The context of the client's call carries its deadline, its cancellation and its account of unread responses.
+        // The context of the client's call carries its caller, deadline, cancellation and account of unread responses.
         Context previous = context.attach();
         try {
             ClientCall<Q, P> toLeader = channel.get().newCall(client.getMethodDescriptor(), CallOptions.DEFAULT);

@@ -7,6 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.node.access.Caller;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.rpc.ErrorMapping;
@@ -58,7 +59,9 @@ final class Hop<Q, P> extends ClientCall.Listener<P> {
     }
 
     void start(Addressee addressee) {
-        leader.start(this, addressee.headers());
+        Metadata headers = addressee.headers();
+        Caller.current().handOn(headers);
+        leader.start(this, headers);
         leader.sendMessage(request);
         leader.halfClose();
         pull();

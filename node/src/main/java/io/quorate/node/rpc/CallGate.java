@@ -61,7 +61,7 @@ public final class CallGate implements ServerInterceptor {
         return Refusal.of(Reason.INTERNAL, "internal error; the server's log has the details");
     }
 
-    private static Refusal starting() {
+    public static Refusal starting() {
         return new Refusal(
                 Reason.NO_LEADER, "the node is starting and recovers its logs", Map.of(), STARTING_RETRY_MILLIS);
     }

@@ -9,6 +9,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.quorate.node.NodeSettings;
+import io.quorate.node.access.AccessGuard;
 import io.quorate.node.forward.Addressee;
 import io.quorate.node.forward.Forwarder;
 import io.quorate.node.peer.GrpcTransport;
@@ -40,6 +41,7 @@ final class Listeners {
     private final GrpcTransport transport;
     private final UnreadBudget unread;
     private final Forwarder forwarder;
+    private final AccessGuard access;
 
     /** The services for clients, behind their gate. The peer port has them too, for forwarded requests. */
     private final List<ServerServiceDefinition> services;
@@ -51,6 +53,7 @@ final class Listeners {
             GrpcTransport transport,
             UnreadBudget unread,
             CallGate clientGate,
+            AccessGuard access,
             List<BindableService> services) {
         this.options = options;
         this.entrances = entrances;
@@ -58,6 +61,7 @@ final class Listeners {
         this.loop = loop;
         this.transport = transport;
         this.unread = unread;
+        this.access = access;
         this.forwarder = new Forwarder(settings.clusterId(), transport::forwardChannel, unread);
         clientGate.whenClosed(() -> loop.execute(forwarder::shutDown));
         this.services = services.stream()
@@ -73,10 +77,12 @@ final class Listeners {
         server.intercept(new OpenCalls(loop, loop, OpenCalls.MAX_CALLS));
         long unfinishedBytes = Math.max(MIN_UNFINISHED_CLIENT_BYTES, settings.maxInflightBytes());
         RequestGuard guard = new RequestGuard(server, loop, loop.clock(), unfinishedBytes);
-        services.forEach(service -> guard.addService(ServerInterceptors.intercept(service, forwarder)));
-        guard.addService(health.service().bindService());
-        guard.addService(ProtoReflectionServiceV1.newInstance().bindService());
-        guard.addService(alphaReflection().bindService());
+        services.forEach(
+                service -> guard.addService(access.forClients(ServerInterceptors.intercept(service, forwarder))));
+        guard.addService(access.forClients(health.service().bindService()));
+        guard.addService(
+                access.forClients(ProtoReflectionServiceV1.newInstance().bindService()));
+        guard.addService(access.forClients(alphaReflection().bindService()));
         return open(server, address, "clients");
     }
 
@@ -97,7 +103,8 @@ final class Listeners {
         }
         UnreadAnswers accounting = new UnreadAnswers(unread, loop);
         Addressee self = new Addressee(settings.clusterId(), settings.nodeId());
-        services.forEach(service -> guard.addService(ServerInterceptors.intercept(service, accounting, self)));
+        services.forEach(
+                service -> guard.addService(ServerInterceptors.intercept(access.forPeers(service), accounting, self)));
         return open(server, address, "peers");
     }
 

@@ -9,6 +9,8 @@ import io.quorate.logstore.io.NioDisk;
 import io.quorate.logstore.io.ReadOnlyNioDisk;
 import io.quorate.node.NodeRuntime;
 import io.quorate.node.NodeSettings;
+import io.quorate.node.access.AccessGuard;
+import io.quorate.node.access.Caller;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.group.ReplicaObserver;
 import io.quorate.node.grouprpc.GroupGrpcService;
@@ -24,6 +26,7 @@ import io.quorate.node.rpc.log.LogGrpcService;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.node.security.FirstAdministrator;
 import io.quorate.node.security.SecuritySetup;
+import io.quorate.node.securityrpc.SecurityGrpcService;
 import io.quorate.node.tls.NodeTls;
 import io.quorate.node.warmup.LeaderChangeWarmup;
 import io.quorate.raft.Prng;
@@ -69,11 +72,13 @@ public final class QuorateServer implements AutoCloseable {
     private static final String ANY_PORT = ":0";
 
     private final ServerOptions options;
-    private final Prng prng = new Prng(new SecureRandom().nextLong());
+    private final SecureRandom random = new SecureRandom();
+    private final Prng prng = new Prng(random.nextLong());
     private final NettyEventLoop loop;
     private final WorkerThread flushThread;
     private final WorkerThread readThread;
     private final WorkerThread decodeThread;
+    private final WorkerThread loginThread;
     private final WorkerThread backgroundThread;
     private final WorkerThread filesThreads;
     private final Entrances entrances;
@@ -81,6 +86,7 @@ public final class QuorateServer implements AutoCloseable {
     private final GrpcTransport transport;
     private final CallGate clientGate = new CallGate(this::fail);
     private final CallGate peerGate = new CallGate(this::fail);
+    private final AccessGuard access;
     private final LogGrpcService log;
     private final GroupGrpcService groups;
     private final UnreadBudget unread;
@@ -118,6 +124,7 @@ public final class QuorateServer implements AutoCloseable {
         this.flushThread = new WorkerThread(threads + "flush", this::fail);
         this.readThread = new WorkerThread(threads + "read", this::fail);
         this.decodeThread = new WorkerThread(threads + "decode", this::fail);
+        this.loginThread = new WorkerThread(threads + "login", this::fail);
         this.backgroundThread = new WorkerThread(threads + "background", this::fail);
         this.filesThreads = new WorkerThread(threads + "files", FILES_THREADS, this::fail);
         this.entrances = new Entrances(options, tls, loop, ServerThreads.forWork(threads + "tls", this::fail));
@@ -130,6 +137,7 @@ public final class QuorateServer implements AutoCloseable {
                 loop,
                 tls,
                 prng.split());
+        this.access = new AccessGuard(settings.clusterId(), loop, loginThread, random::nextBytes);
         this.log = new LogGrpcService(this::api, loop, decodeThread, settings.maxTopicBatchBytes());
         this.groups = new GroupGrpcService(this::api, loop);
         this.unread = new UnreadBudget(options.maxUnreadBytes(), loop);
@@ -254,9 +262,15 @@ public final class QuorateServer implements AutoCloseable {
                 log,
                 groups,
                 new TopicGrpcService(this::api),
+                new SecurityGrpcService(
+                        () -> runtime().security(),
+                        () -> Caller.current().user().orElse(""),
+                        loop,
+                        loginThread,
+                        random::nextBytes),
                 new ClusterGrpcService(this::api, ServerVersion.current()));
         entrances.start();
-        Listeners listeners = new Listeners(options, entrances, loop, transport, unread, clientGate, services);
+        Listeners listeners = new Listeners(options, entrances, loop, transport, unread, clientGate, access, services);
         clientServer = listeners.openForClients(health);
         peerServer = listeners.openForPeers(peerGate);
         settings = withActualPorts(settings, clientServer.getPort(), peerServer.getPort());
@@ -321,6 +335,7 @@ public final class QuorateServer implements AutoCloseable {
                 new SecuritySetup(firstAdministrator, entrances::view));
         runtime.start();
         runtimeStarted = true;
+        access.open(runtime.security());
         data.protect(options.tls().isPresent());
     }
 
@@ -432,8 +447,9 @@ public final class QuorateServer implements AutoCloseable {
                 peerServer.shutdownNow();
                 await(STEP_TIMEOUT, peerServer::awaitTermination);
             }
-            for (WorkerThread worker :
-                    new WorkerThread[] {flushThread, readThread, filesThreads, backgroundThread, decodeThread}) {
+            for (WorkerThread worker : new WorkerThread[] {
+                flushThread, readThread, filesThreads, backgroundThread, decodeThread, loginThread
+            }) {
                 await(STEP_TIMEOUT, (time, unit) -> worker.close(Duration.of(time, unit.toChronoUnit())));
             }
             await(STEP_TIMEOUT, entrances::close);

@@ -29,6 +29,7 @@ import io.quorate.node.rpc.UnreadBudget;
 import io.quorate.node.rpc.guard.RequestGuard;
 import io.quorate.node.server.NettyEventLoop;
 import io.quorate.node.testing.Await;
+import io.quorate.node.testing.FakeSecurity;
 import io.quorate.raft.log.NodeId;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.AppendResponse;
@@ -294,7 +295,8 @@ class ForwarderTest {
         NettyServerBuilder builder = GrpcServers.forClients(
                 new InetSocketAddress(host, 0), InsecureServerCredentials.create(), loop, MAX_BATCH_BYTES, unread);
         new RequestGuard(builder, loop, loop.clock(), 64 << 20)
-                .addService(ServerInterceptors.intercept(service, interceptor));
+                .addService(
+                        new FakeSecurity(loop).guard().forClients(ServerInterceptors.intercept(service, interceptor)));
         Server server = builder.build().start();
         servers.add(server);
         ManagedChannel channel = NettyChannelBuilder.forAddress(new InetSocketAddress(host, server.getPort()))

@@ -27,7 +27,10 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the targets of a reset into offsets, and stores them. Event loop only. */
+/**
+ * Turns the targets of a reset into offsets, and stores them. A refusal that names a topic has it in its metadata too,
+ * so that it can be hidden from a caller who may not know that topic. Event loop only.
+ */
 final class OffsetReset {
     private static final Comparator<TopicPartition> BY_NAME =
             Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
@@ -72,7 +75,8 @@ final class OffsetReset {
             Map<TopicPartition, Target> targets, List<TopicPartition> partitions, Target target) {
         for (TopicPartition partition : partitions) {
             if (targets.put(partition, target) != null) {
-                return new Result.Refused<>(RequestChecks.twice("targets", partition));
+                return new Result.Refused<>(
+                        RequestChecks.twice("targets", partition).with("topic", partition.topic()));
             }
         }
         return new Result.Ok<>(true);
@@ -119,8 +123,9 @@ final class OffsetReset {
     private Result<List<Position>> positions(Plan plan, Map<Long, FoundOffset> found) {
         List<Result<Position>> positions = new ArrayList<>();
         plan.targets()
-                .forEach((partition, target) ->
-                        positions.add(position(partition, target, found.get(partition.groupId()))));
+                .forEach(
+                        (partition, target) -> positions.add(position(partition, target, found.get(partition.groupId()))
+                                .mapRefusal(refusal -> refusal.with("topic", partition.topic()))));
         return Result.all(positions);
     }
 

@@ -3,8 +3,11 @@ package io.quorate.node.rpc.log;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.access.Permit;
+import io.quorate.node.access.Right;
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
@@ -12,6 +15,7 @@ import io.quorate.node.rpc.Answers;
 import io.quorate.node.rpc.Requests;
 import io.quorate.node.rpc.Requests.InvalidRequestException;
 import io.quorate.node.rpc.Retries;
+import io.quorate.node.security.Operation;
 import io.quorate.v1.AppendSessionBatch;
 import io.quorate.v1.AppendSessionOpen;
 import io.quorate.v1.AppendSessionOpened;
@@ -62,6 +66,7 @@ final class AppendSession {
 
     private final LogContext context;
     private final Outlet outlet;
+    private final Permit permit = new Permit(this::drainThenRefuse, this::owesResults);
 
     /** Batches that arrived while the session was opening. */
     private final ArrayDeque<Early> early = new ArrayDeque<>(0);
@@ -98,6 +103,10 @@ final class AppendSession {
         return state == State.OPEN && !draining && hasRoom();
     }
 
+    private boolean owesResults() {
+        return unansweredBatches + answers.getResultsCount() > 0;
+    }
+
     private boolean hasRoom() {
         return unansweredBytes < MAX_UNANSWERED_BYTES
                 && unansweredBatches + answers.getResultsCount() < MAX_UNANSWERED_BATCHES;
@@ -108,14 +117,19 @@ final class AppendSession {
             TopicPartition partition = Requests.partition(open.getTopic(), open.getPartition(), open.getGroupId());
             OptionalLong generation = Requests.optional(open.hasGeneration(), "generation", open.getGeneration());
             state = State.OPENING;
-            context.api()
-                    .whenKnown(
-                            partition,
-                            refusal ->
-                                    Answers.unlessRefused(refusal, this::refuse, () -> onKnown(partition, generation)));
+            NodeApi node = context.api();
+            permit.request(
+                    Right.topic(Operation.WRITE, open.getTopic()),
+                    refusal -> Answers.unlessRefused(refusal, this::refuse, () -> lookUp(node, partition, generation)));
         } catch (InvalidRequestException invalid) {
             refuse(invalid.refusal());
         }
+    }
+
+    private void lookUp(NodeApi node, TopicPartition partition, OptionalLong generation) {
+        node.whenKnown(
+                partition,
+                refusal -> Answers.unlessRefused(refusal, this::refuse, () -> onKnown(partition, generation)));
     }
 
     private void onKnown(TopicPartition partition, OptionalLong generation) {
@@ -278,6 +292,7 @@ final class AppendSession {
     /** Ends the session without telling the outlet. */
     void cancel() {
         state = State.ENDED;
+        permit.release();
         early.forEach(dropped -> context.waiting().remove(dropped.batch()));
         early.clear();
     }

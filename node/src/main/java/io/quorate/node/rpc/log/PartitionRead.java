@@ -3,6 +3,8 @@ package io.quorate.node.rpc.log;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.access.Permit;
+import io.quorate.node.access.Right;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
@@ -14,6 +16,7 @@ import io.quorate.node.rpc.Requests;
 import io.quorate.node.rpc.Requests.InvalidRequestException;
 import io.quorate.node.rpc.UnreadAnswers;
 import io.quorate.node.rpc.UnreadBudget;
+import io.quorate.node.security.Operation;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
@@ -70,6 +73,7 @@ final class PartitionRead implements ReadSink, DecodeTurns.Reader {
 
     private final LogContext context;
     private final Outlet outlet;
+    private final Permit permit = new Permit(this::onRefused, () -> false);
     private final UnreadBudget.Account unread;
 
     private @Nullable TopicPartition partition;
@@ -98,12 +102,17 @@ final class PartitionRead implements ReadSink, DecodeTurns.Reader {
             partition = named;
             plain = request.getPlain();
             takesVersion2 = Integer.toUnsignedLong(request.getMaxBatchVersion()) >= BatchHeader.VERSION_2;
-            context.api()
-                    .whenKnown(
-                            named, refusal -> Answers.unlessRefused(refusal, this::onRefused, () -> open(named, spec)));
+            permit.request(
+                    Right.topic(Operation.READ, request.getTopic()),
+                    refusal -> Answers.unlessRefused(refusal, this::onRefused, () -> lookUp(named, spec)));
         } catch (InvalidRequestException invalid) {
             onRefused(invalid.refusal());
         }
+    }
+
+    private void lookUp(TopicPartition named, ReadSpec spec) {
+        context.api()
+                .whenKnown(named, refusal -> Answers.unlessRefused(refusal, this::onRefused, () -> open(named, spec)));
     }
 
     private void open(TopicPartition named, ReadSpec spec) {
@@ -282,6 +291,7 @@ final class PartitionRead implements ReadSink, DecodeTurns.Reader {
     void cancel() {
         if (!ended) {
             ended = true;
+            permit.release();
             keep(null);
             unread.cancelReservation();
             context.decoder().forget(this);

@@ -40,6 +40,7 @@ import io.quorate.node.seam.EventLoop;
 import io.quorate.node.server.NettyEventLoop;
 import io.quorate.node.testing.AnyCall;
 import io.quorate.node.testing.Await;
+import io.quorate.node.testing.FakeSecurity;
 import io.quorate.node.testing.RecordingObserver;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
@@ -130,7 +131,7 @@ class ClientServicesTest {
                         loop,
                         MAX_BATCH_BYTES,
                         unread)
-                .addService(ServerInterceptors.intercept(log, gate))
+                .addService(new FakeSecurity(loop).guard().forClients(ServerInterceptors.intercept(log, gate)))
                 .addService(ServerInterceptors.intercept(new TopicGrpcService(() -> node), gate))
                 .addService(ServerInterceptors.intercept(new ClusterGrpcService(() -> node, "1.2"), gate))
                 .build()

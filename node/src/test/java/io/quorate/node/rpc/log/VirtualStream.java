@@ -9,9 +9,11 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptors;
 import io.grpc.Status;
+import io.quorate.node.access.AccessGuard;
 import io.quorate.node.rpc.CallGate;
 import io.quorate.node.rpc.UnreadAnswers;
 import io.quorate.node.rpc.UnreadBudget;
+import io.quorate.node.testing.FakeSecurity;
 import io.quorate.node.testing.TimedLoop;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,6 +30,8 @@ final class VirtualStream<Q, P> extends ServerCall<Q, P> {
         final UnreadBudget unread = new UnreadBudget(4 << 20, loop);
         final LogGrpcService service = new LogGrpcService(this::api, loop, loop, 1 << 20);
         final CallGate gate = new CallGate(Assertions::fail);
+        final FakeSecurity security = new FakeSecurity(loop);
+        final AccessGuard guard = security.guard();
         boolean hasBug;
 
         Port() {
@@ -59,15 +63,19 @@ final class VirtualStream<Q, P> extends ServerCall<Q, P> {
     private boolean paused;
     private boolean allRead = true;
 
-    @SuppressWarnings("unchecked") // The handler belongs to this method.
     VirtualStream(Port port, MethodDescriptor<Q, P> method) {
+        this(port, method, new Metadata());
+    }
+
+    @SuppressWarnings("unchecked") // The handler belongs to this method.
+    VirtualStream(Port port, MethodDescriptor<Q, P> method, Metadata headers) {
         this.port = port;
         this.method = method;
-        var handler = (ServerCallHandler<Q, P>) ServerInterceptors.intercept(port.service, port.gate)
+        var handler = (ServerCallHandler<Q, P>) port.guard
+                .forClients(ServerInterceptors.intercept(port.service, port.gate))
                 .getMethod(method.getFullMethodName())
                 .getServerCallHandler();
-        this.listener =
-                new UnreadAnswers(port.unread, call -> Optional.empty()).interceptCall(this, new Metadata(), handler);
+        this.listener = new UnreadAnswers(port.unread, call -> Optional.empty()).interceptCall(this, headers, handler);
         port.loop.runAll();
     }
 

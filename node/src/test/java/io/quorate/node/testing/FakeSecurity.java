@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.testing;
+
+import io.quorate.node.access.AccessGuard;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.seam.EventLoop;
+import io.quorate.node.security.AccessChange;
+import io.quorate.node.security.AccessState;
+import io.quorate.node.security.AuditEvent;
+import io.quorate.node.security.Security;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Assertions;
+
+/** A real {@link AccessState} without a registry. A change applies at once, unless the test delays it. */
+public final class FakeSecurity implements Security {
+    public static final String CLUSTER = "test-cluster";
+
+    public final List<AuditEvent> audited = new ArrayList<>();
+    public long nowMillis = 1_000_000;
+    public Optional<Refusal> unknown = Optional.empty();
+
+    private final AccessState state = new AccessState();
+    private final List<Runnable> listeners = new ArrayList<>();
+    private final List<AccessChange> delayed = new ArrayList<>();
+    private final EventLoop loop;
+    private Optional<Refusal> stale = Optional.empty();
+
+    public FakeSecurity(EventLoop loop) {
+        this.loop = loop;
+    }
+
+    /** Returns a guard that decides on this state. */
+    public AccessGuard guard() {
+        AccessGuard guard = new AccessGuard(CLUSTER, loop, loop, new Random(1)::nextBytes);
+        guard.open(this);
+        return guard;
+    }
+
+    public void apply(AccessChange change) {
+        state.apply(change)
+                .ifOkOrElse(changed -> listeners.forEach(Runnable::run), refusal -> Assertions.fail(refusal.message()));
+    }
+
+    /** The leader has acknowledged the change. This node learns of it only when it asks. */
+    public void delay(AccessChange change) {
+        delayed.add(change);
+    }
+
+    public void turnStale(Refusal refusal) {
+        stale = Optional.of(refusal);
+        listeners.forEach(Runnable::run);
+    }
+
+    @Override
+    public AccessState state() {
+        return state;
+    }
+
+    @Override
+    public Optional<Refusal> whyUnknown() {
+        return unknown;
+    }
+
+    @Override
+    public Optional<Refusal> whyStale() {
+        return unknown.or(() -> stale);
+    }
+
+    @Override
+    public void onChange(Runnable listener) {
+        listeners.add(listener);
+    }
+
+    @Override
+    public void whenCurrent(Runnable then) {
+        loop.execute(() -> {
+            delayed.forEach(this::apply);
+            delayed.clear();
+            then.run();
+        });
+    }
+
+    @Override
+    public void change(AccessChange change, Consumer<Result<Integer>> answer) {
+        apply(change);
+        answer.accept(new Result.Ok<>(1));
+    }
+
+    @Override
+    public void audit(AuditEvent event) {
+        audited.add(event);
+    }
+
+    @Override
+    public long timeMillis() {
+        return nowMillis;
+    }
+}
