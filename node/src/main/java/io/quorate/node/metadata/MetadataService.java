@@ -62,7 +62,6 @@ public final class MetadataService implements ReplicaListener {
     private final ClusterClock time;
     private final LeaderLocator locator;
     private final DiskSpace space;
-    private final Peers peers;
     private final Prng prng;
     private final int maxTopicBatchBytes;
     private final Listener listener;
@@ -102,7 +101,6 @@ public final class MetadataService implements ReplicaListener {
         this.time = time;
         this.locator = locator;
         this.space = space;
-        this.peers = peers;
         this.prng = prng;
         this.maxTopicBatchBytes = maxTopicBatchBytes;
         this.listener = listener;
