@@ -12,6 +12,7 @@ import io.grpc.netty.shaded.io.netty.channel.socket.DuplexChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.quorate.node.tls.HandshakeFailure;
 import java.util.function.Consumer;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,14 +104,21 @@ final class Arrival extends ChannelDuplexHandler {
     }
 
     private void finish(SslHandler tls, @Nullable Throwable failure) {
-        if (failure == null) {
+        if (failure != null) {
+            port.failed(connection, HandshakeFailure.describe(failure).orElse("it ended during the TLS handshake"));
+            return;
+        }
+        SSLSession session = tls.engine().getSession();
+        if (port.hasExpired(session)) {
+            state = State.REFUSED;
+            port.failed(connection, "its certificate has expired");
+            connection.close();
+        } else {
             enter(
                     Attributes.newBuilder()
-                            .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls.engine().getSession())
+                            .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session)
                             .build(),
                     true);
-        } else {
-            port.failed(connection, HandshakeFailure.describe(failure).orElse("it ended during the TLS handshake"));
         }
     }
 

@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import javax.net.ssl.SSLSession;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -116,6 +117,10 @@ public final class Port {
 
     boolean takesPlainText(Channel connection) {
         return tls.mode().takesPlainText() || isOwn(connection);
+    }
+
+    boolean hasExpired(SSLSession session) {
+        return tls.hasExpired(session);
     }
 
     SslContext contextFor(Channel connection) {

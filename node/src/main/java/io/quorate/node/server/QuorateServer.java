@@ -491,11 +491,8 @@ public final class QuorateServer implements AutoCloseable {
         }
 
         private void await(Duration timeout, TimedWait wait) {
-            if (interrupted) {
-                return;
-            }
             try {
-                wait.await(withinDeadline(timeout).toNanos(), TimeUnit.NANOSECONDS);
+                wait.await(interrupted ? 0 : withinDeadline(timeout).toNanos(), TimeUnit.NANOSECONDS);
             } catch (InterruptedException stop) {
                 interrupted = true;
             }

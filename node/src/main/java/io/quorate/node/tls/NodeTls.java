@@ -12,11 +12,13 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import io.quorate.node.config.TlsConfig;
 import io.quorate.node.config.TlsMode;
 import io.quorate.raft.log.NodeId;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import javax.net.ssl.SSLSession;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +33,7 @@ public final class NodeTls {
     private final Optional<TlsFiles> files;
     private final CertifiedConnections connections = new CertifiedConnections();
     private final List<Consumer<TlsMaterial>> listeners = new CopyOnWriteArrayList<>();
+    private volatile Instant refreshed = Instant.now();
 
     private NodeTls(TlsMode mode, String provider, Optional<TlsFiles> files) {
         this.mode = mode;
@@ -81,6 +84,7 @@ public final class NodeTls {
 
     /** Takes over changed files, and checks the open connections. It blocks on the disk. One thread at a time. */
     public void refresh(Instant now) {
+        refreshed = now;
         files.ifPresent(followed -> {
             TlsMaterial before = followed.material();
             followed.refresh(now);
@@ -97,6 +101,12 @@ public final class NodeTls {
         TlsMaterial current = material().orElseThrow();
         connections.watch(connection, current, !fromPeer);
         return fromPeer ? current.forPeers() : current.forClients();
+    }
+
+    /** Whether the caller's certificate had expired at the last refresh. A resumed handshake does not check that. */
+    public boolean hasExpired(SSLSession session) {
+        X509Certificate[] chain = CertifiedConnections.chainOf(session);
+        return chain.length > 0 && chain[0].getNotAfter().toInstant().isBefore(refreshed);
     }
 
     /** Makes a channel reach only this peer and only with TLS, if the mode dials with TLS. */

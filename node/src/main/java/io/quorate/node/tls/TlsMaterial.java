@@ -152,7 +152,11 @@ public final class TlsMaterial {
         return context;
     }
 
-    /** A resumed session skips the check of certificates. The JDK has no switch, so its sessions last one second. */
+    /**
+     * A resumed session skips the check of certificates, and tickets can be switched off only for a whole JVM. The JDK's
+     * tickets last one second here. BoringSSL's end with their context, so with each change of the authorities. For
+     * dates, see {@link NodeTls#hasExpired}.
+     */
     private static void limitResumption(SSLSessionContext sessions) {
         if (sessions instanceof OpenSslSessionContext boringSsl) {
             boringSsl.setSessionCacheEnabled(false);

@@ -27,6 +27,7 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.wire.tls.CertificateAuthority;
 import io.quorate.wire.tls.CertifiedKey;
 import io.quorate.wire.tls.Pem;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -41,7 +42,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -49,6 +52,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A port with TLS")
 class SecuredPortTest {
@@ -157,13 +161,9 @@ class SecuredPortTest {
         tls.refresh(Instant.now());
 
         for (String protocol : List.of("TLSv1.3", "TLSv1.2")) {
-            try (SSLSocket socket = (SSLSocket)
-                    tls.material().orElseThrow().jdkContext().getSocketFactory().createSocket("127.0.0.1", number)) {
-                socket.setEnabledProtocols(new String[] {protocol});
-                assertEquals(
-                        Pem.certificates(renewed.certFile()),
-                        List.of(socket.getSession().getPeerCertificates()));
-            }
+            assertEquals(
+                    Pem.certificates(renewed.certFile()),
+                    List.of(handshake(protocol).getPeerCertificates()));
         }
         server.announce();
         assertTrue(stream.hasNext());
@@ -239,6 +239,29 @@ class SecuredPortTest {
         assertEquals(ConnectivityState.CONNECTING, waiting.getState(false));
         free.complete(null);
         assertEquals(Status.OK, ask(waiting));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TLSv1.3", "TLSv1.2"})
+    @DisplayName("lets no client resume its session after its certificate has expired")
+    void resumption(String protocol) throws IOException {
+        openForClients(TlsMode.REQUIRE);
+        handshake(protocol);
+
+        tls.refresh(tls.material().orElseThrow().expires().plusSeconds(1));
+
+        assertThrows(IOException.class, () -> handshake(protocol));
+    }
+
+    /** Connects with the JDK, which remembers sessions. */
+    private SSLSession handshake(String protocol) throws IOException {
+        SSLSocketFactory sockets = tls.material().orElseThrow().jdkContext().getSocketFactory();
+        try (SSLSocket socket = (SSLSocket) sockets.createSocket("127.0.0.1", number)) {
+            socket.setEnabledProtocols(new String[] {protocol});
+            // gRPC sends its settings once the connection is admitted.
+            new DataInputStream(socket.getInputStream()).readByte();
+            return socket.getSession();
+        }
     }
 
     private NodeTls node(int id, TlsMode mode) {

@@ -23,6 +23,9 @@ import javax.net.ssl.X509ExtendedKeyManager;
  * @param chain the key's certificate, then its issuer, and so on; the root may be left out
  */
 public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
+    /** BoringSSL accepts no handshake that is signed with P-521. */
+    private static final int MAX_CURVE_BITS = 384;
+
     /** Copies the chain. */
     public CertifiedKey {
         chain = List.copyOf(chain);
@@ -36,6 +39,10 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
     public static CertifiedKey read(Path certificateFile, Path keyFile) {
         Set<X509Certificate> left = new LinkedHashSet<>(Pem.certificates(certificateFile));
         PrivateKey key = Pem.privateKey(keyFile);
+        if (key instanceof ECKey ec && ec.getParams().getOrder().bitLength() > MAX_CURVE_BITS) {
+            throw new TlsFileException(
+                    keyFile, "holds a key on a curve that gRPC's TLS rejects; use P-256, P-384 or RSA");
+        }
         byte[] proof;
         try {
             proof = sign(key, new byte[0]);

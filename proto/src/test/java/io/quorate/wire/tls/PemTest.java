@@ -100,6 +100,7 @@ class PemTest {
     @CsvSource({
         "pkey -in key -aes128 -passout pass:test, an encrypted key",
         "ec -in key -aes128 -passout pass:test, an encrypted key",
+        "ecparam -genkey -name secp521r1, use P-256",
         "genpkey -algorithm ed25519, neither EC nor RSA"
     })
     void unusableKeys(String command, String problem) throws InterruptedException {
