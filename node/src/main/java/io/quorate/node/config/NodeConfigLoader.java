@@ -90,7 +90,7 @@ public final class NodeConfigLoader {
             problems.add("unknown key " + quoted(name) + " (" + origin + ")" + Suggestion.of(name, keys.keySet()));
             return;
         }
-        if (text.contains("-----BEGIN")) {
+        if (isPem(text)) {
             // The text may be a private key, so the message leaves it out.
             problems.add(name + " (" + origin + "): expected the path of a file, not its content");
             return;
@@ -105,6 +105,10 @@ public final class NodeConfigLoader {
     private static <T> EffectiveConfig.Setting setting(ConfigKey<T> key, String text, ConfigOrigin origin) {
         T value = key.type().parse(text);
         return new EffectiveConfig.Setting(value, key.type().format(value), origin);
+    }
+
+    private static boolean isPem(String text) {
+        return text.contains("-----BEGIN");
     }
 
     /** Quotes a text, and shortens it so that it cannot flood a log. */
