@@ -3,12 +3,22 @@ package io.quorate.node.http;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
+import io.grpc.Metadata;
+import java.net.SocketAddress;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLSession;
 
 /** The node behind the HTTP server. The server calls it on the HTTP loop. */
 public interface Backend {
     /** A channel to the node's own client port. It must run its socket and its callbacks on the HTTP loop. */
     Channel channel();
+
+    /** Adds the HTTP client's address and TLS session to the headers of a call, in a form that the node believes. */
+    void vouch(Metadata headers, SocketAddress client, Optional<SSLSession> session);
+
+    /** Empty if TLS is off. */
+    Optional<HttpTls> tls();
 
     /** The metrics in the text format of Prometheus. The future fails if the node does not answer soon. */
     CompletableFuture<ByteString> metrics();

@@ -22,7 +22,7 @@ final class Clients {
     private static final int OBJECT_BYTES = 160;
 
     /** Each connection may hold this much beyond the limit, so that small requests always pass. */
-    private static final int FREE_BYTES = 4 << 10;
+    static final int FREE_BYTES = 4 << 10;
 
     private final HttpLimits limits;
     private final EventLoop loop;

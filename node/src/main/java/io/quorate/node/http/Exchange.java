@@ -39,6 +39,7 @@ final class Exchange {
     private final EventLoop loop;
     private final HttpLimits limits;
     private final List<Runnable> cleanUps = new ArrayList<>();
+    private EventLoop.Timer repetition = () -> {};
     private boolean writing;
     private boolean ended;
 
@@ -108,6 +109,12 @@ final class Exchange {
 
     EventLoop.Timer schedule(Duration delay, Runnable task) {
         return loop.schedule(delay.toNanos(), () -> run(task));
+    }
+
+    /** Runs a task now, and then at intervals until the exchange ends. An exchange has one such task. */
+    void repeat(Duration interval, Runnable task) {
+        repetition = schedule(interval, () -> repeat(interval, task));
+        run(task);
     }
 
     void onEnd(Runnable cleanUp) {
@@ -197,6 +204,7 @@ final class Exchange {
 
     private void end() {
         ended = true;
+        repetition.cancel();
         cleanUps.forEach(Runnable::run);
         client.hold(0);
         client.onDrop(() -> {});

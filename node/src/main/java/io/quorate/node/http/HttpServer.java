@@ -7,20 +7,20 @@ import io.quorate.node.http.json.BadInputException;
 import io.quorate.node.seam.EventLoop;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
+import javax.net.ssl.SSLSession;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.ArrayByteBufferPool;
-import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.Handler;
-import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -41,23 +41,25 @@ public final class HttpServer implements AutoCloseable {
     private static final int SPARE_CONNECTIONS = 16;
 
     private static final int POOLED_BYTES = 4 << 20;
-    private static final int BACKLOG = 1_024;
+    private static final Duration TRUST_INTERVAL = Duration.ofSeconds(1);
     private static final long STOP_MILLIS = 1_000;
 
     private final EventLoop loop;
     private final HttpLimits limits;
+    private final Optional<HttpTls> tls;
     private final Server jetty;
     private final Router router;
     private final Clients clients;
     private final Map<Connector, Consumer<Exchange>> ports = new HashMap<>();
 
     /** HTTP loop only. */
-    private final Map<Connection, Clients.Client> connected = new HashMap<>();
+    private final Map<EndPoint, Clients.Client> connected = new HashMap<>();
 
     /** @param loop the HTTP loop; it must run until this server is closed */
     public HttpServer(String threadName, EventLoop loop, Backend backend, HttpLimits limits) {
         this.loop = loop;
         this.limits = limits;
+        this.tls = backend.tls();
         this.router = new Router(backend);
         this.clients = new Clients(limits, loop);
         // Jetty's own queue would start JMX, which delays the start of the node.
@@ -84,19 +86,7 @@ public final class HttpServer implements AutoCloseable {
     }
 
     private int bind(InetSocketAddress address, Consumer<Exchange> service) throws IOException {
-        HttpConfiguration http = new HttpConfiguration();
-        http.setSendServerVersion(false);
-        http.setRequestHeaderSize(HttpLimits.HEADER_BYTES);
-        // Each connection would have a cache of its own, which is larger than all its other memory.
-        http.setHeaderCacheSize(0);
-        // Without an acceptor thread, Jetty resets connections beyond its limit instead of letting them wait.
-        ServerConnector connector = new ServerConnector(jetty, 1, 1, new HttpConnectionFactory(http));
-        connector.setHost(address.getHostString());
-        connector.setPort(address.getPort());
-        connector.setAcceptQueueSize(BACKLOG);
-        // Clients keeps the time limits. Jetty's own would start anew with every byte.
-        connector.setIdleTimeout(0);
-        connector.addEventListener(new ConnectionEvents());
+        Port connector = new Port(jetty, address, tls, new SocketEvents());
         connector.open();
         jetty.addConnector(connector);
         ports.put(connector, service);
@@ -105,7 +95,7 @@ public final class HttpServer implements AutoCloseable {
 
     public void start() {
         jetty.addBean(new NetworkConnectionLimit(limits.connections() + SPARE_CONNECTIONS, jetty));
-        jetty.setErrorHandler(HttpServer::refuseMalformed);
+        jetty.setErrorHandler(this::refuseMalformed);
         jetty.setHandler(new Handler.Abstract.NonBlocking() {
             @Override
             public boolean handle(Request request, Response response, Callback done) {
@@ -117,7 +107,7 @@ public final class HttpServer implements AutoCloseable {
     }
 
     private void serve(Request request, Response response, Callback done) {
-        Clients.Client client = connected.get(request.getConnectionMetaData().getConnection());
+        Clients.Client client = connected.get(Port.socketOf(request));
         if (client == null || client.isDropped()) {
             done.failed(new EofException("the connection was closed"));
             return;
@@ -126,6 +116,17 @@ public final class HttpServer implements AutoCloseable {
         Exchange exchange = new Exchange(request, response, done, client, loop, limits);
         Consumer<Exchange> service =
                 requireNonNull(ports.get(request.getConnectionMetaData().getConnector()));
+        Optional<SSLSession> session = Port.sessionOf(request);
+        if (session.isEmpty() && tls.filter(HttpTls::isRequired).isPresent()) {
+            exchange.refuse(
+                    Problem.invalid(HttpStatus.BAD_REQUEST_400, "request", "this port requires TLS; use https://"));
+            return;
+        }
+        session.ifPresent(encrypted -> exchange.repeat(TRUST_INTERVAL, () -> {
+            if (!tls.orElseThrow().stillTrusts(encrypted)) {
+                client.drop();
+            }
+        }));
         exchange.run(() -> service.accept(exchange));
     }
 
@@ -139,7 +140,7 @@ public final class HttpServer implements AutoCloseable {
     }
 
     /** Gives Jetty's own refusals the same form as all others. */
-    private static boolean refuseMalformed(Request request, Response response, Callback done) {
+    private boolean refuseMalformed(Request request, Response response, Callback done) {
         int status = response.getStatus();
         Problem problem =
                 switch (status) {
@@ -154,7 +155,7 @@ public final class HttpServer implements AutoCloseable {
                         Problem.invalid(
                                 status,
                                 "request",
-                                "the request is not valid HTTP/1.1 without TLS: "
+                                "the request is not valid HTTP/1.1" + (tls.isEmpty() ? " without TLS: " : ": ")
                                         + BadInputException.quoted(
                                                 String.valueOf(request.getAttribute(ErrorHandler.ERROR_MESSAGE))));
                 };
@@ -171,15 +172,15 @@ public final class HttpServer implements AutoCloseable {
         ports.keySet().forEach(connector -> ((ServerConnector) connector).close());
     }
 
-    private final class ConnectionEvents implements Connection.Listener {
+    private final class SocketEvents implements Port.Sockets {
         @Override
-        public void onOpened(Connection connection) {
-            loop.execute(() -> connected.put(connection, clients.connect(connection.getEndPoint()::close)));
+        public void onOpened(EndPoint socket) {
+            loop.execute(() -> connected.put(socket, clients.connect(socket::close)));
         }
 
         @Override
-        public void onClosed(Connection connection) {
-            loop.execute(() -> Optional.ofNullable(connected.remove(connection)).ifPresent(Clients.Client::drop));
+        public void onClosed(EndPoint socket) {
+            loop.execute(() -> Optional.ofNullable(connected.remove(socket)).ifPresent(Clients.Client::drop));
         }
     }
 }

@@ -130,10 +130,10 @@ final class KeyedAppend implements ResumingRead.Sink {
         }
     }
 
-    /** A retry must get its first answer even if its records have been trimmed since. */
+    /** A retry must get its first answer even if its records have been trimmed since, or its user may not read them. */
     @Override
     public void onRefused(Problem problem) {
-        if (problem.is(Reason.TRIMMED)) {
+        if (problem.is(Reason.TRIMMED) || problem.is(Reason.PERMISSION_DENIED)) {
             onSame.run();
         } else {
             exchange.refuse(problem);

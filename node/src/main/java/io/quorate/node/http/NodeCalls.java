@@ -2,13 +2,13 @@
 package io.quorate.node.http;
 
 import io.grpc.CallOptions;
-import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.http.json.BadInputException;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.ReadRequest;
@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,8 +29,11 @@ final class NodeCalls {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final long FIRST_PAUSE_MILLIS = 20;
     private static final int MAX_DOUBLINGS = 4;
+    private static final int MAX_CREDENTIAL_CHARS = 4 << 10;
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
-    private final Channel node;
+    private final Backend node;
     private final Exchange exchange;
     private @Nullable ClientCall<?, ?> current;
 
@@ -41,8 +45,7 @@ final class NodeCalls {
 
     private long failingSinceNanos;
 
-    /** @param node runs its socket and its callbacks on the HTTP loop */
-    NodeCalls(Channel node, Exchange exchange) {
+    NodeCalls(Backend node, Exchange exchange) {
         this.node = node;
         this.exchange = exchange;
         exchange.onEnd(this::cancel);
@@ -98,13 +101,12 @@ final class NodeCalls {
             CallOptions options,
             Consumer<P> onResponse,
             Consumer<Optional<Problem>> onEnd) {
-        ClientCall<Q, P> call = node.newCall(method, options);
+        Metadata headers = headers();
+        ClientCall<Q, P> call = node.channel().newCall(method, options);
         boolean repeatable = exchange.request().getMethod().equals("GET")
                 || request instanceof ReadRequest
                 || (request instanceof AppendRequest append
                         && append.getRecords().getProducerId() != 0);
-        Metadata headers = new Metadata();
-        headers.put(Forwarding.HEADER, Forwarding.ALWAYS);
         current = call;
         call.start(
                 new ClientCall.Listener<>() {
@@ -127,6 +129,26 @@ final class NodeCalls {
         call.sendMessage(request);
         call.halfClose();
         call.request(1);
+    }
+
+    /** The HTTP server has no rights of its own. Each call carries the credentials of the client. */
+    private Metadata headers() {
+        Metadata headers = new Metadata();
+        headers.put(Forwarding.HEADER, Forwarding.ALWAYS);
+        exchange.header("Authorization").ifPresent(credentials -> {
+            // gRPC would drop any other value, and write it to the log.
+            if (credentials.length() > MAX_CREDENTIAL_CHARS
+                    || !credentials.chars().allMatch(c -> c >= ' ' && c <= '~')) {
+                throw new BadInputException(
+                        "Authorization",
+                        "must have at most " + MAX_CREDENTIAL_CHARS
+                                + " printable ASCII characters; send Bearer with a token, or Basic with base64");
+            }
+            headers.put(AUTHORIZATION, credentials);
+        });
+        Request request = exchange.request();
+        node.vouch(headers, request.getConnectionMetaData().getRemoteSocketAddress(), Port.sessionOf(request));
+        return headers;
     }
 
     private static Optional<Problem> problemOf(Status status, Metadata trailers, boolean repeatable) {

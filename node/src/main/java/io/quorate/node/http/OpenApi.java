@@ -28,6 +28,11 @@ final class OpenApi {
         OpenApi api = new OpenApi();
         Routes.ALL.forEach(api::addRoute);
         Stream.of(Page.values()).forEach(api::addPage);
+        Object logins = object(
+                "token",
+                object("type", "http", "scheme", "bearer"),
+                "password",
+                object("type", "http", "scheme", "basic"));
         return object(
                 "openapi",
                 "3.0.3",
@@ -35,8 +40,11 @@ final class OpenApi {
                 object("title", "Quorate", "version", version, "description", CONVENTIONS),
                 "paths",
                 api.paths,
+                "security",
+                // The empty choice is for client certificates, and for clusters whose security is off.
+                List.of(object("token", List.of()), object("password", List.of()), object()),
                 "components",
-                object("schemas", api.schemas.named()));
+                object("schemas", api.schemas.named(), "securitySchemes", logins));
     }
 
     /** The summary of each method and path. */

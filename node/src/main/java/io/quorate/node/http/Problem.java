@@ -105,6 +105,10 @@ record Problem(
     void describe(Response response) {
         response.setStatus(status);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, Exchange.JSON).put("Quorate-Reason", reason);
+        if (is(Reason.UNAUTHENTICATED)) {
+            // After a challenge for Basic, a browser would keep the password and send it by itself.
+            response.getHeaders().put(HttpHeader.WWW_AUTHENTICATE, "Bearer realm=\"quorate\"");
+        }
         if (retryable) {
             response.getHeaders().put(HttpHeader.RETRY_AFTER, Math.max(1, (retryMillis + 999) / 1_000));
         }
@@ -123,6 +127,7 @@ record Problem(
     private static int statusOf(Status.Code code) {
         return switch (code) {
             case INVALID_ARGUMENT -> HttpStatus.BAD_REQUEST_400;
+            case UNAUTHENTICATED -> HttpStatus.UNAUTHORIZED_401;
             case PERMISSION_DENIED -> HttpStatus.FORBIDDEN_403;
             case NOT_FOUND -> HttpStatus.NOT_FOUND_404;
             case ALREADY_EXISTS, ABORTED, FAILED_PRECONDITION -> HttpStatus.CONFLICT_409;

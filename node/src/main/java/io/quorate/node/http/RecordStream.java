@@ -171,7 +171,7 @@ final class RecordStream implements ResumingRead.Sink {
      */
     @Override
     public void onRefused(Problem problem) {
-        if (events && (begun || problem.retryable())) {
+        if (events && (begun || (problem.retryable() && !problem.is(Reason.UNAUTHENTICATED)))) {
             begin();
             ByteString event = ByteString.copyFromUtf8(
                     RECONNECT_SOON + "event: refusal\ndata: " + problem.toLine().toStringUtf8() + "\n");

@@ -166,8 +166,10 @@ final class ResumingRead {
             rest.setConsistency(
                     askedLeader ? Consistency.CONSISTENCY_LINEARIZABLE_ANY_REPLICA : Consistency.CONSISTENCY_LEADER);
         }
-        boolean passing =
-                problem.is(Reason.CORRUPT_REPLICA) || (problem.retryable() && !problem.is(Reason.SHUTTING_DOWN));
+        boolean forClient = problem.is(Reason.SHUTTING_DOWN)
+                || problem.is(Reason.QUOTA_EXCEEDED)
+                || problem.is(Reason.UNAUTHENTICATED);
+        boolean passing = problem.is(Reason.CORRUPT_REPLICA) || (problem.retryable() && !forClient);
         if (!passing || !calls.retry(this::next)) {
             sink.onRefused(problem);
         }

@@ -10,6 +10,8 @@ import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthGrpc;
 import io.quorate.node.http.json.BadInputException;
 import io.quorate.node.http.json.JsonOutput;
+import io.quorate.v1.ClusterServiceGrpc;
+import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.LogServiceGrpc;
 import java.util.List;
 import java.util.Map;
@@ -73,7 +75,7 @@ final class Router {
         exchange.response()
                 .getHeaders()
                 .put(HttpHeader.ACCESS_CONTROL_ALLOW_METHODS, String.join(", ", METHODS))
-                .put(HttpHeader.ACCESS_CONTROL_ALLOW_HEADERS, "*")
+                .put(HttpHeader.ACCESS_CONTROL_ALLOW_HEADERS, "*, Authorization")
                 .put(HttpHeader.ACCESS_CONTROL_MAX_AGE, PREFLIGHT_CACHE_SECONDS);
         exchange.finish(ByteString.EMPTY);
     }
@@ -117,16 +119,25 @@ final class Router {
             return;
         }
         switch (page) {
-            case INDEX -> exchange.reply(new JsonOutput().tree(OpenApi.index()));
-            case OPEN_API -> exchange.reply(new JsonOutput().tree(OpenApi.describe(backend.version())));
+            case INDEX -> ifPermitted(exchange, () -> exchange.reply(new JsonOutput().tree(OpenApi.index())));
+            case OPEN_API ->
+                ifPermitted(exchange, () -> exchange.reply(new JsonOutput().tree(OpenApi.describe(backend.version()))));
             case HEALTH -> showHealth(exchange, "", "the node is shutting down");
             case READY ->
                 showHealth(
                         exchange,
                         LogServiceGrpc.SERVICE_NAME,
                         "the node is not ready for clients; quorate explain says why");
-            case METRICS -> showMetrics(exchange);
+            case METRICS -> ifPermitted(exchange, () -> showMetrics(exchange));
         }
+    }
+
+    /** A page needs the right to describe the cluster. The node decides that for the cheapest call with the same rule. */
+    private void ifPermitted(Exchange exchange, Runnable show) {
+        ListEventsRequest probe =
+                ListEventsRequest.newBuilder().setRecentOnly(true).setLimit(1).build();
+        new NodeCalls(backend, exchange)
+                .ask(ClusterServiceGrpc.getListEventsMethod(), probe, permitted -> show.run(), exchange::refuse);
     }
 
     private void showHealth(Exchange exchange, String service, String otherwise) {
@@ -139,8 +150,7 @@ final class Router {
         };
         HealthCheckRequest request =
                 HealthCheckRequest.newBuilder().setService(service).build();
-        new NodeCalls(backend.channel(), exchange)
-                .ask(HealthGrpc.getCheckMethod(), request, onAnswer, exchange::refuse);
+        new NodeCalls(backend, exchange).ask(HealthGrpc.getCheckMethod(), request, onAnswer, exchange::refuse);
     }
 
     private void showMetrics(Exchange exchange) {

@@ -7,6 +7,7 @@ import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.ReadRecord;
+import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
 import java.util.List;
 import java.util.stream.Stream;
@@ -16,8 +17,9 @@ final class Routes {
     private static final String TOPIC = "/v1/topics/{topic}";
     private static final String PARTITION = TOPIC + "/partitions/{partition}";
     private static final String GROUP = "/v1/groups/{group}";
+    private static final String USER = "/v1/users/{user}";
 
-    static final List<Route> ALL = Stream.of(log(), topics(), groups(), cluster())
+    static final List<Route> ALL = Stream.of(log(), topics(), groups(), cluster(), logins(), rights())
             .flatMap(List::stream)
             .toList();
 
@@ -102,5 +104,34 @@ final class Routes {
                         PARTITION + "/accept-loss",
                         ClusterServiceGrpc.getAcceptLossMethod(),
                         "Give up this node's damaged records"));
+    }
+
+    private static List<Route> logins() {
+        return List.of(
+                Route.of("GET", "/v1/whoami", SecurityServiceGrpc.getWhoAmIMethod(), "Get your user, rights and quota"),
+                Route.of("GET", "/v1/users", SecurityServiceGrpc.getListUsersMethod(), "List the users"),
+                Route.of("POST", "/v1/users", SecurityServiceGrpc.getCreateUserMethod(), "Create a user"),
+                Route.of("PATCH", USER, SecurityServiceGrpc.getAlterUserMethod(), "Change or disable a user"),
+                Route.of("DELETE", USER, SecurityServiceGrpc.getDeleteUserMethod(), "Delete a user"),
+                Route.of("POST", USER + "/password", SecurityServiceGrpc.getSetPasswordMethod(), "Set a password"),
+                Route.of("GET", "/v1/tokens", SecurityServiceGrpc.getListTokensMethod(), "List the tokens"),
+                Route.of("POST", "/v1/tokens", SecurityServiceGrpc.getCreateTokenMethod(), "Create a token"),
+                Route.of("DELETE", "/v1/tokens/{id}", SecurityServiceGrpc.getRevokeTokenMethod(), "Revoke a token"));
+    }
+
+    private static List<Route> rights() {
+        return List.of(
+                Route.of("GET", "/v1/acls", SecurityServiceGrpc.getListAclsMethod(), "List the rules"),
+                Route.of("POST", "/v1/acls", SecurityServiceGrpc.getAddAclsMethod(), "Add rules"),
+                Route.of("POST", "/v1/acls/remove", SecurityServiceGrpc.getRemoveAclsMethod(), "Remove rules"),
+                Route.of("GET", "/v1/acls/check", SecurityServiceGrpc.getCheckAccessMethod(), "Explain a decision"),
+                Route.of("GET", "/v1/quotas", SecurityServiceGrpc.getListQuotasMethod(), "List the quotas"),
+                Route.of("POST", "/v1/quotas", SecurityServiceGrpc.getSetQuotaMethod(), "Set a quota")
+                        .withInput(shape -> shape.inlining("quota")),
+                Route.of(
+                        "POST",
+                        "/v1/security",
+                        SecurityServiceGrpc.getSetSecurityModeMethod(),
+                        "Switch security on or off"));
     }
 }

@@ -11,11 +11,14 @@ import io.quorate.node.http.json.JsonOutput;
 import io.quorate.node.http.json.Shape;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.ReadRequest;
+import io.quorate.v1.SecurityServiceGrpc;
+import io.quorate.v1.WhoAmIRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.UrlEncoded;
 
@@ -31,7 +34,24 @@ final class Translator {
         this.backend = backend;
     }
 
+    /** On a node with TLS, the login is checked before a large body is read. Strangers then cannot use up the memory. */
     void serve(Exchange exchange, Route route, List<Map.Entry<String, String>> pathVariables) {
+        Request request = exchange.request();
+        boolean mayBeLarge =
+                request.getLength() > Clients.FREE_BYTES || request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING);
+        if (mayBeLarge && backend.tls().isPresent()) {
+            new NodeCalls(backend, exchange)
+                    .ask(
+                            SecurityServiceGrpc.getWhoAmIMethod(),
+                            WhoAmIRequest.getDefaultInstance(),
+                            admitted -> translate(exchange, route, pathVariables),
+                            exchange::refuse);
+        } else {
+            translate(exchange, route, pathVariables);
+        }
+    }
+
+    private void translate(Exchange exchange, Route route, List<Map.Entry<String, String>> pathVariables) {
         Message.Builder message = route.newRequest();
         JsonInput.readParameters(pathVariables, Shape.of(route.input().message()), message);
         Request request = exchange.request();
@@ -59,8 +79,7 @@ final class Translator {
         try {
             UrlEncoded.decodeTo(query, (name, value) -> parameters.add(Map.entry(name, value)), UTF_8);
         } catch (IllegalArgumentException malformed) {
-            throw new BadInputException(
-                    "query", "must be percent-encoded UTF-8, not " + BadInputException.quoted(query));
+            throw new BadInputException("query", "must be percent-encoded UTF-8; write a percent sign as %25");
         }
         return parameters;
     }
@@ -74,7 +93,7 @@ final class Translator {
             exchange.refuse(exchange.noMemory());
             return;
         }
-        NodeCalls calls = new NodeCalls(backend.channel(), exchange);
+        NodeCalls calls = new NodeCalls(backend, exchange);
         Consumer<Message> reply = answer -> exchange.reply(new JsonOutput().message(route.output(), answer));
         Optional<String> key = KeyedAppend.keyOf(exchange);
         if (request instanceof ReadRequest read) {

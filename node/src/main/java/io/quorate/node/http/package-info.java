@@ -2,13 +2,13 @@
 /**
  * How do clients reach a node over HTTP?
  *
- * <p>Each request becomes a gRPC call to the node's own client port. So both protocols have the same limits, refusals
- * and forwarding. Jetty's threads only move bytes. All state belongs to the <em>HTTP loop</em>, a second event loop
+ * <p>Each request becomes a gRPC call to the node's own client port. So both protocols have the same rights, limits,
+ * refusals and forwarding. Jetty's threads only move bytes. All state belongs to the <em>HTTP loop</em>, a second event loop
  * that keeps the work on JSON away from replication.
  *
  * <p>Read {@code Routes} first: it is the whole API. Then follow a request from {@link io.quorate.node.http.HttpServer}
  * through {@code Router} and {@code Exchange} to {@code NodeCalls}. {@code RecordStream} and {@code ResumingRead} serve
- * reads. {@code BrowserGuard} and {@code Clients} protect the node.
+ * reads. {@code Port} adds TLS. {@code BrowserGuard} and {@code Clients} protect the node.
  */
 @NullMarked
 package io.quorate.node.http;

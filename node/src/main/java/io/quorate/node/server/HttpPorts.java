@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNullElse;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
@@ -14,11 +15,15 @@ import io.quorate.node.http.Backend;
 import io.quorate.node.http.HttpLimits;
 import io.quorate.node.http.HttpOptions;
 import io.quorate.node.http.HttpServer;
+import io.quorate.node.http.HttpTls;
+import io.quorate.node.login.Doorway;
+import io.quorate.node.login.Origin;
 import io.quorate.node.metrics.NodeMetrics;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -26,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +51,7 @@ final class HttpPorts implements Backend {
 
     private final ServerOptions options;
     private final Entrances entrances;
+    private final Doorway doorway;
     private final int clientPort;
     private final NodeMetrics metrics;
     private final Supplier<CompletableFuture<ClusterView>> view;
@@ -63,11 +70,13 @@ final class HttpPorts implements Backend {
     HttpPorts(
             ServerOptions options,
             Entrances entrances,
+            Doorway doorway,
             int clientPort,
             NodeMetrics metrics,
             Supplier<CompletableFuture<ClusterView>> view) {
         this.options = options;
         this.entrances = entrances;
+        this.doorway = doorway;
         this.clientPort = clientPort;
         this.metrics = metrics;
         this.view = view;
@@ -156,6 +165,16 @@ final class HttpPorts implements Backend {
             throw new UncheckedIOException("writing to memory never fails", impossible);
         }
         return text.toByteString();
+    }
+
+    @Override
+    public void vouch(Metadata headers, SocketAddress client, Optional<SSLSession> session) {
+        doorway.vouch(headers, Origin.of(client, session.orElse(null)));
+    }
+
+    @Override
+    public Optional<HttpTls> tls() {
+        return entrances.tls().material().map(present -> new PresentTls(entrances.tls()));
     }
 
     @Override

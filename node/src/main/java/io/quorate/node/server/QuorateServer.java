@@ -25,6 +25,7 @@ import io.quorate.node.rpc.UnreadBudget;
 import io.quorate.node.rpc.log.LogGrpcService;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.node.security.FirstAdministrator;
+import io.quorate.node.security.Quota;
 import io.quorate.node.security.SecuritySetup;
 import io.quorate.node.securityrpc.SecurityGrpcService;
 import io.quorate.node.tls.NodeTls;
@@ -46,6 +47,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -270,7 +272,9 @@ public final class QuorateServer implements AutoCloseable {
                         random::nextBytes),
                 new ClusterGrpcService(this::api, ServerVersion.current()));
         entrances.start();
-        Listeners listeners = new Listeners(options, entrances, loop, transport, unread, clientGate, access, services);
+        Function<String, Quota> quotaOf = user -> runtime().security().state().quotaOf(user);
+        Listeners listeners =
+                new Listeners(options, entrances, loop, transport, unread, clientGate, access, quotaOf, services);
         clientServer = listeners.openForClients(health);
         peerServer = listeners.openForPeers(peerGate);
         settings = withActualPorts(settings, clientServer.getPort(), peerServer.getPort());
@@ -279,6 +283,7 @@ public final class QuorateServer implements AutoCloseable {
         http = metrics.map(counted -> new HttpPorts(
                 options,
                 entrances,
+                access.doorway(),
                 clientPort(),
                 counted,
                 () -> CompletableFuture.supplyAsync(() -> api().view(), loop)));

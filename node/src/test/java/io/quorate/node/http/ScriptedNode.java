@@ -18,13 +18,17 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.rpc.ErrorMapping;
 import io.quorate.node.server.NettyEventLoop;
+import io.quorate.v1.ListEventsRequest;
+import io.quorate.v1.ListEventsResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -34,6 +38,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLSession;
 
 /** A real HTTP server in front of a node whose answers the test gives. */
 final class ScriptedNode implements Backend, AutoCloseable {
@@ -167,7 +172,12 @@ final class ScriptedNode implements Backend, AutoCloseable {
 
         @Override
         public void halfClose() {
-            calls.add(this);
+            if (request instanceof ListEventsRequest) {
+                // Everybody may see the pages.
+                respond(ListEventsResponse.getDefaultInstance());
+            } else {
+                calls.add(this);
+            }
         }
     }
 
@@ -189,6 +199,14 @@ final class ScriptedNode implements Backend, AutoCloseable {
     @Override
     public CompletableFuture<ByteString> metrics() {
         return CompletableFuture.failedFuture(new TimeoutException());
+    }
+
+    @Override
+    public void vouch(Metadata headers, SocketAddress client, Optional<SSLSession> session) {}
+
+    @Override
+    public Optional<HttpTls> tls() {
+        return Optional.empty();
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.quota.Tenant;
 import io.quorate.node.rpc.Answers;
 import io.quorate.node.rpc.Requests;
 import io.quorate.node.rpc.Requests.InvalidRequestException;
@@ -64,6 +65,7 @@ final class AppendSession {
 
     private record Early(IncomingBatch batch, Pending pending) {}
 
+    private final Tenant tenant = Tenant.current();
     private final LogContext context;
     private final Outlet outlet;
     private final Permit permit = new Permit(this::drainThenRefuse, this::owesResults);
@@ -185,6 +187,10 @@ final class AppendSession {
         if (state == State.OPENING && !context.waiting().admits(batch)) {
             throw new InvalidRequestException(WaitingAppends.refusal());
         }
+        Optional<Refusal> overQuota = tenant.admitBatch(batch.payload().size());
+        if (overQuota.isPresent()) {
+            throw new InvalidRequestException(overQuota.get());
+        }
         Pending pending = new Pending(batch.receipt(requestId));
         unansweredBatches++;
         unansweredBytes += batch.payload().size();
@@ -293,7 +299,10 @@ final class AppendSession {
     void cancel() {
         state = State.ENDED;
         permit.release();
-        early.forEach(dropped -> context.waiting().remove(dropped.batch()));
+        for (Early dropped : early) {
+            context.waiting().remove(dropped.batch());
+            tenant.onAnswered(dropped.batch().payload().size());
+        }
         early.clear();
     }
 
@@ -321,6 +330,7 @@ final class AppendSession {
         }
 
         private void onAnswered() {
+            tenant.onAnswered(receipt.sizeBytes());
             unansweredBatches--;
             unansweredBytes -= receipt.sizeBytes();
             unrepeatableBatches -= receipt.idempotent() ? 0 : 1;

@@ -5,6 +5,7 @@ import com.google.protobuf.MessageLite;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.quota.Tenant;
 import io.quorate.node.rpc.CallGate;
 import io.quorate.node.rpc.ErrorMapping;
 import io.quorate.node.rpc.Requests;
@@ -52,6 +53,7 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
     final LogContext context;
     final UnreadBudget.Account unread = UnreadAnswers.account();
 
+    private final Tenant tenant = Tenant.current();
     private final ServerCallStreamObserver<P> client;
     private final Map<Long, L> lanes = new LinkedHashMap<>();
     private final Runnable flush = this::flush;
@@ -154,7 +156,7 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
         lastLane = number;
         Optional<Refusal> refusal = shuttingDown
                 ? Optional.of(CallGate.shuttingDown())
-                : context.streams().admitLane(lanes.size());
+                : context.streams().admitLane(tenant, lanes.size());
         if (refusal.isPresent()) {
             send(lastItem(number, ErrorMapping.toLaneEnd(refusal.get(), true)));
             return Optional.empty();
@@ -176,7 +178,7 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
     final void cancelLane(long number) {
         L lane = lanes.remove(number);
         if (lane != null) {
-            context.streams().removeLane();
+            context.streams().removeLane(tenant);
             lane.cancel();
         }
     }

@@ -4,6 +4,8 @@ package io.quorate.node.rpc.log;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.quota.FairShare;
+import io.quorate.node.quota.Tenant;
 import io.quorate.node.rpc.ErrorMapping;
 import io.quorate.node.rpc.GrpcServers;
 import java.util.LinkedHashSet;
@@ -27,6 +29,7 @@ final class OpenStreams {
     }
 
     private final Set<Call> calls = new LinkedHashSet<>();
+    private final FairShare laneShares = new FairShare(MAX_LANES, "open lanes", RETRY_MILLIS);
     private int lanes;
 
     /** Counts the call, or refuses it and returns false. */
@@ -45,18 +48,22 @@ final class OpenStreams {
     }
 
     /** Counts one more lane, or returns the refusal. */
-    Optional<Refusal> admitLane(int lanesOfStream) {
+    Optional<Refusal> admitLane(Tenant tenant, int lanesOfStream) {
         if (lanesOfStream >= MAX_LANES_PER_STREAM) {
             return Optional.of(atLimit("this stream has " + lanesOfStream + " lanes"));
         }
         if (lanes >= MAX_LANES) {
             return Optional.of(atLimit("the node has " + lanes + " lanes"));
         }
-        lanes++;
-        return Optional.empty();
+        Optional<Refusal> refusal = laneShares.take(tenant, 1);
+        if (refusal.isEmpty()) {
+            lanes++;
+        }
+        return refusal;
     }
 
-    void removeLane() {
+    void removeLane(Tenant tenant) {
+        laneShares.giveBack(tenant, 1);
         lanes--;
     }
 

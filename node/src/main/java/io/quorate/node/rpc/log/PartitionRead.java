@@ -11,6 +11,7 @@ import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.quota.Tenant;
 import io.quorate.node.rpc.Answers;
 import io.quorate.node.rpc.Requests;
 import io.quorate.node.rpc.Requests.InvalidRequestException;
@@ -71,6 +72,7 @@ final class PartitionRead implements ReadSink, DecodeTurns.Reader {
         }
     }
 
+    private final Tenant.ReadMeter meter = Tenant.current().meterRead(this::resume);
     private final LogContext context;
     private final Outlet outlet;
     private final Permit permit = new Permit(this::onRefused, () -> false);
@@ -140,7 +142,7 @@ final class PartitionRead implements ReadSink, DecodeTurns.Reader {
 
     @Override
     public long maxChunkBytes() {
-        return Math.max(1, outlet.creditBytes());
+        return Math.max(1, Math.min(outlet.creditBytes(), meter.maxChunkBytes()));
     }
 
     @Override
@@ -149,7 +151,7 @@ final class PartitionRead implements ReadSink, DecodeTurns.Reader {
             unread.cancelReservation();
             return true;
         }
-        return unread.reserve(UnreadAnswers.footprint(sizeBytes), this::resume);
+        return meter.mayFetch(sizeBytes) && unread.reserve(UnreadAnswers.footprint(sizeBytes), this::resume);
     }
 
     @Override
@@ -157,6 +159,7 @@ final class PartitionRead implements ReadSink, DecodeTurns.Reader {
         if (ended) {
             return;
         }
+        meter.onFetched(entries);
         if (plain || (!takesVersion2 && entries.stream().anyMatch(entry -> BatchDecoder.isVersion2(entry.payload())))) {
             keep(new Chunk(
                     entries, entries.stream().mapToLong(LogEntry::sizeBytes).sum(), marks));
@@ -229,6 +232,10 @@ final class PartitionRead implements ReadSink, DecodeTurns.Reader {
         }
     }
 
+    boolean waitsForQuota() {
+        return meter.isPaused();
+    }
+
     /** Empty unless the read is under way on a replica that keeps up. */
     Optional<Marks> currentMarks() {
         return ended || session == null ? Optional.empty() : session.marks();
@@ -292,6 +299,7 @@ final class PartitionRead implements ReadSink, DecodeTurns.Reader {
         if (!ended) {
             ended = true;
             permit.release();
+            meter.close();
             keep(null);
             unread.cancelReservation();
             context.decoder().forget(this);

@@ -31,15 +31,14 @@ final class ReadCall implements PartitionRead.Outlet, OpenStreams.Call {
         client.setOnCancelHandler(this::end);
         client.setOnCloseHandler(this::end);
         if (context.streams().admit(this, client)) {
-            if (request.getFollow()) {
-                endSigns = context.signs().begin(this::sendSignOfLife);
-            }
+            boolean follows = request.getFollow();
+            endSigns = context.signs().begin(() -> sendSignOfLife(follows));
             read.start(request);
         }
     }
 
-    private void sendSignOfLife() {
-        if (client.isReady()) {
+    private void sendSignOfLife(boolean follows) {
+        if ((follows || read.waitsForQuota()) && client.isReady()) {
             read.currentMarks().ifPresent(read::sendMarks);
         }
     }

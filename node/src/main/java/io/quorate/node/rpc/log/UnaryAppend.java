@@ -8,6 +8,7 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.quota.Tenant;
 import io.quorate.node.rpc.Answers;
 import io.quorate.node.rpc.ErrorMapping;
 import io.quorate.node.rpc.Requests;
@@ -31,8 +32,10 @@ final class UnaryAppend implements AppendListener {
     /** A node that has just started may learn the feature level a moment later. */
     private static final long FEATURE_RETRY_MILLIS = 250;
 
+    private final Tenant tenant = Tenant.current();
     private final IncomingBatch.Receipt receipt;
     private final StreamObserver<AppendResponse> client;
+    private int chargedBytes;
 
     private UnaryAppend(IncomingBatch.Receipt receipt, StreamObserver<AppendResponse> client) {
         this.receipt = receipt;
@@ -55,7 +58,7 @@ final class UnaryAppend implements AppendListener {
             if (needsFeature && node.maxBatchVersion() < BatchHeader.VERSION_2) {
                 append.onRefused(notEnabled());
             } else {
-                batch.appendTo(target, append);
+                append.chargeAndAppend(batch, target);
             }
         };
         context.waiting().add(batch);
@@ -63,6 +66,13 @@ final class UnaryAppend implements AppendListener {
             context.waiting().remove(batch);
             Answers.unlessRefused(refusal, append::onRefused, () -> node.openAppend(partition, generation)
                     .ifOkOrElse(handOver, append::onRefused));
+        });
+    }
+
+    private void chargeAndAppend(IncomingBatch batch, AppendTarget target) {
+        tenant.admitAppend(receipt.sizeBytes()).ifPresentOrElse(this::onRefused, () -> {
+            chargedBytes = receipt.sizeBytes();
+            batch.appendTo(target, this);
         });
     }
 
@@ -103,6 +113,7 @@ final class UnaryAppend implements AppendListener {
 
     @Override
     public void onCommitted(long baseOffset, long generation, boolean duplicate) {
+        tenant.onAnswered(chargedBytes);
         Answers.send(
                 client,
                 AppendResponse.newBuilder()
@@ -112,6 +123,7 @@ final class UnaryAppend implements AppendListener {
 
     @Override
     public void onRefused(Refusal refusal) {
+        tenant.onAnswered(chargedBytes);
         client.onError(ErrorMapping.withRetryable(refusal, Retries.mayHelp(refusal, receipt.idempotent())));
     }
 }

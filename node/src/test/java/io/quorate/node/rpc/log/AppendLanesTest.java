@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.quota.Tenant;
 import io.quorate.v1.AppendLaneRequest;
 import io.quorate.v1.AppendLaneResponse;
 import io.quorate.v1.AppendResult;
@@ -263,8 +264,10 @@ class AppendLanesTest {
         OpenStreams streams = new OpenStreams();
 
         assertTrue(IntStream.range(0, OpenStreams.MAX_LANES)
-                .allMatch(i -> streams.admitLane(0).isEmpty()));
-        assertEquals(Reason.OVERLOADED, streams.admitLane(0).orElseThrow().reason());
+                .allMatch(i -> streams.admitLane(Tenant.ANONYMOUS, 0).isEmpty()));
+        assertEquals(
+                Reason.OVERLOADED,
+                streams.admitLane(Tenant.ANONYMOUS, 0).orElseThrow().reason());
     }
 
     @Test

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server;
+
+import io.quorate.node.config.TlsMode;
+import io.quorate.node.http.HttpTls;
+import io.quorate.node.tls.NodeTls;
+import io.quorate.node.tls.TlsMaterial;
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+
+/** Gives the HTTP server the certificates that the node has loaded last. */
+record PresentTls(NodeTls node) implements HttpTls {
+    /** A session keeps the material that has accepted it under this name, because a check takes milliseconds. */
+    private static final String TRUSTED_BY = "quorate.trusted-by";
+
+    @Override
+    public boolean isRequired() {
+        return node.mode() == TlsMode.REQUIRE;
+    }
+
+    @Override
+    public SSLContext context() {
+        return node.material().orElseThrow().jdkContext();
+    }
+
+    @Override
+    public boolean stillTrusts(SSLSession session) {
+        TlsMaterial present = node.material().orElseThrow();
+        if (session.getValue(TRUSTED_BY) != present && !accepts(present, session)) {
+            return false;
+        }
+        session.putValue(TRUSTED_BY, present);
+        return true;
+    }
+
+    private static boolean accepts(TlsMaterial material, SSLSession session) {
+        try {
+            Certificate[] chain = session.getPeerCertificates();
+            return material.trusts(Arrays.copyOf(chain, chain.length, X509Certificate[].class));
+        } catch (SSLPeerUnverifiedException noCertificate) {
+            return true;
+        }
+    }
+}
