@@ -5,7 +5,9 @@ import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.HostAndPort;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * How a client finds its cluster, and how long it tries.
@@ -17,6 +19,8 @@ import java.util.Objects;
  * @param readBufferBytes memory for records that all readers together fetch ahead of their callers. A reader whose
  *                        caller waits always gets its next records
  * @param metrics         hears what the client does
+ * @param tls             empty: plain text
+ * @param credentials     empty: the client logs in with the certificate of {@code tls}, or not at all
  */
 public record ClientConfig(
         List<String> bootstrap,
@@ -24,7 +28,9 @@ public record ClientConfig(
         Duration initialBackoff,
         Duration maxBackoff,
         long readBufferBytes,
-        ClientMetrics metrics) {
+        ClientMetrics metrics,
+        Optional<Tls> tls,
+        Optional<Credentials> credentials) {
     private static final long DEFAULT_READ_BUFFER_BYTES = 64 << 20;
 
     public ClientConfig {
@@ -35,6 +41,8 @@ public record ClientConfig(
             throw new IllegalArgumentException("no bootstrap address: at least one host:port is needed");
         }
         Objects.requireNonNull(metrics, "metrics");
+        Objects.requireNonNull(tls, "tls");
+        Objects.requireNonNull(credentials, "credentials");
         requirePositive("requestTimeout", requestTimeout);
         requirePositive("initialBackoff", initialBackoff);
         requirePositive("maxBackoff", maxBackoff);
@@ -46,9 +54,17 @@ public record ClientConfig(
         maxBackoff = Durations.clamp(maxBackoff);
     }
 
-    /** With a read buffer of 64 MiB, and without metrics. */
+    /** With a read buffer of 64 MiB, and without metrics, TLS and credentials. */
     public ClientConfig(List<String> bootstrap, Duration requestTimeout, Duration initialBackoff, Duration maxBackoff) {
-        this(bootstrap, requestTimeout, initialBackoff, maxBackoff, DEFAULT_READ_BUFFER_BYTES, ClientMetrics.NONE);
+        this(
+                bootstrap,
+                requestTimeout,
+                initialBackoff,
+                maxBackoff,
+                DEFAULT_READ_BUFFER_BYTES,
+                ClientMetrics.NONE,
+                Optional.empty(),
+                Optional.empty());
     }
 
     private static void requirePositive(String name, Duration value) {
@@ -80,11 +96,13 @@ public record ClientConfig(
     }
 
     public ClientConfig withBootstrap(List<String> addresses) {
-        return new ClientConfig(addresses, requestTimeout, initialBackoff, maxBackoff, readBufferBytes, metrics);
+        return new ClientConfig(
+                addresses, requestTimeout, initialBackoff, maxBackoff, readBufferBytes, metrics, tls, credentials);
     }
 
     public ClientConfig withRequestTimeout(Duration timeout) {
-        return new ClientConfig(bootstrap, timeout, initialBackoff, maxBackoff, readBufferBytes, metrics);
+        return new ClientConfig(
+                bootstrap, timeout, initialBackoff, maxBackoff, readBufferBytes, metrics, tls, credentials);
     }
 
     /**
@@ -92,7 +110,7 @@ public record ClientConfig(
      * @param max     longest pause
      */
     public ClientConfig withBackoff(Duration initial, Duration max) {
-        return new ClientConfig(bootstrap, requestTimeout, initial, max, readBufferBytes, metrics);
+        return new ClientConfig(bootstrap, requestTimeout, initial, max, readBufferBytes, metrics, tls, credentials);
     }
 
     public ClientConfig withInitialBackoff(Duration pause) {
@@ -104,10 +122,48 @@ public record ClientConfig(
     }
 
     public ClientConfig withReadBufferBytes(long bytes) {
-        return new ClientConfig(bootstrap, requestTimeout, initialBackoff, maxBackoff, bytes, metrics);
+        return new ClientConfig(
+                bootstrap, requestTimeout, initialBackoff, maxBackoff, bytes, metrics, tls, credentials);
     }
 
     public ClientConfig withMetrics(ClientMetrics listener) {
-        return new ClientConfig(bootstrap, requestTimeout, initialBackoff, maxBackoff, readBufferBytes, listener);
+        return new ClientConfig(
+                bootstrap, requestTimeout, initialBackoff, maxBackoff, readBufferBytes, listener, tls, credentials);
+    }
+
+    public ClientConfig withTls(Tls encryption) {
+        return new ClientConfig(
+                bootstrap,
+                requestTimeout,
+                initialBackoff,
+                maxBackoff,
+                readBufferBytes,
+                metrics,
+                Optional.of(encryption),
+                credentials);
+    }
+
+    /** Logs in with a password or token. That needs {@link #withTls}, too. */
+    public ClientConfig withCredentials(Credentials login) {
+        return new ClientConfig(
+                bootstrap,
+                requestTimeout,
+                initialBackoff,
+                maxBackoff,
+                readBufferBytes,
+                metrics,
+                tls,
+                Optional.of(login));
+    }
+
+    /**
+     * Takes TLS and credentials from the variables that the {@code quorate} command reads, such as
+     * {@code QUORATE_CA_FILE} and {@code QUORATE_TOKEN_FILE}. docs/cli.md lists them. Each of them turns TLS on.
+     *
+     * @param environment usually {@code System.getenv()}
+     * @throws IllegalArgumentException if the variables are incomplete or contradict each other
+     */
+    public ClientConfig withSecurityFrom(Map<String, String> environment) {
+        return new SecurityVariables(environment).applyTo(this);
     }
 }

@@ -12,7 +12,8 @@ import java.util.OptionalInt;
  *
  * @param partition          all records go to this partition; empty: the hash of the key decides, and records without a
  *                           key go to any partition
- * @param linger             how long a batch may wait for more records while others are under way; 0: never
+ * @param linger             how long a batch may wait for more records while others are under way; 0: never. While
+ *                           eight or more partitions wait for one node, a batch waits for its partition's results instead
  * @param batchBytes         a batch of this size is full
  * @param maxBufferedBytes   memory for records that are not yet acknowledged; {@code send} blocks when it is full
  * @param maxInflightBatches number of batches under way to one partition, 1 to 64

@@ -13,8 +13,10 @@ import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.admin.BlockingAdmin;
 import io.quorate.client.internal.admin.ClusterAdmin;
 import io.quorate.client.internal.admin.GroupAdmin;
+import io.quorate.client.internal.admin.SecurityCalls;
 import io.quorate.client.internal.group.OpenConsumers;
 import io.quorate.client.internal.net.ClientLoop;
+import io.quorate.client.internal.net.Dialer;
 import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.Futures;
@@ -30,6 +32,7 @@ import io.quorate.client.internal.reader.ReaderScope;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.ReadSource;
 import io.quorate.client.internal.session.AppendSessions;
+import io.quorate.client.security.SecurityAdmin;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -45,14 +48,15 @@ import java.util.function.Supplier;
  * The entrance to a Quorate cluster. Thread-safe; one per process is enough.
  *
  * <p>A client has one daemon thread of its own, which also runs the callbacks of producers. Up to four more compress
- * batches while there are any. {@code connect} cannot fail because of the network: connections are opened when they are
- * needed.
+ * batches while there are any, and with TLS one watches the files. {@code connect} cannot fail because of the network:
+ * connections are opened when they are needed.
  */
 public final class QuorateClient implements AutoCloseable {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
     /** The largest batch, if the cluster does not name one. */
     private static final int DEFAULT_MAX_BATCH_BYTES = 1 << 20;
 
+    private final Dialer dialer;
     private final ClientLoop loop;
     private final Cluster cluster;
     private final Admin admin;
@@ -66,8 +70,10 @@ public final class QuorateClient implements AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
 
     private QuorateClient(ClientConfig config) {
+        // First, because it may refuse the configuration: no thread is left behind then.
+        dialer = new Dialer(config);
         loop = new ClientLoop();
-        cluster = new Cluster(loop, config);
+        cluster = new Cluster(loop, dialer, config);
         sessions = new AppendSessions(loop);
         asyncAdmin = new ClusterAdmin(cluster);
         admin = new BlockingAdmin(loop, asyncAdmin);
@@ -87,6 +93,7 @@ public final class QuorateClient implements AutoCloseable {
         return connect(ClientConfig.of(uri));
     }
 
+    /** @throws IllegalArgumentException if a TLS file cannot be used, or if there are credentials without TLS */
     public static QuorateClient connect(ClientConfig config) {
         return new QuorateClient(config);
     }
@@ -107,6 +114,12 @@ public final class QuorateClient implements AutoCloseable {
     public Groups groups() {
         checkOpen();
         return groups;
+    }
+
+    /** Manages users, tokens, rights and quotas. */
+    public SecurityAdmin security() {
+        checkOpen();
+        return new SecurityCalls(cluster);
     }
 
     /**
@@ -303,6 +316,7 @@ public final class QuorateClient implements AutoCloseable {
             });
         } finally {
             compressors.shutdown();
+            dialer.close();
             loop.shutdown();
         }
         if (!failures.isEmpty()) {

@@ -62,6 +62,11 @@ public final class QuorateException extends RuntimeException {
         REBALANCING,
         LIMIT_REACHED,
         FORBIDDEN,
+        UNAUTHENTICATED,
+        PERMISSION_DENIED,
+        QUOTA_EXCEEDED,
+        /** The client and the nodes disagree about TLS, or about a certificate. The message names the cure. */
+        TLS_FAILED,
         /**
          * A reader found lost records: they are damaged on all replicas, and an operator has accepted that. The next
          * {@code poll} continues behind them. Metadata: first_offset, next_offset.

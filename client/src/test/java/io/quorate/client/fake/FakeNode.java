@@ -10,6 +10,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.client.fake.FakeCluster.Log;
@@ -50,6 +51,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiFunction;
 
 /** One node of a {@link FakeCluster}. All of its state is guarded by the monitor of the cluster. */
 public final class FakeNode {
@@ -99,6 +101,13 @@ public final class FakeNode {
     /** Holds back the answer to `open` until the session's first batch has arrived. */
     public boolean opensWithFirstBatch;
 
+    /** Takes effect at the next start. */
+    public Optional<SslContext> tls = Optional.empty();
+
+    /** Sees each call before the services do, and may refuse it. */
+    public volatile BiFunction<ServerCall<?, ?>, Metadata, Optional<StatusRuntimeException>> gate =
+            (call, headers) -> Optional.empty();
+
     private final FakeAppends appends;
 
     FakeNode(FakeCluster cluster, int id) {
@@ -119,6 +128,7 @@ public final class FakeNode {
     public void start() {
         try {
             server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", port))
+                    .sslContext(tls.orElse(null))
                     .addService(new Clusters())
                     .addService(new Topics())
                     .addService(new Logs())
@@ -142,7 +152,15 @@ public final class FakeNode {
         synchronized (cluster) {
             cluster.forwarding.add(String.valueOf(headers.get(Forwarding.HEADER)));
         }
-        return next.startCall(call, headers);
+        Optional<StatusRuntimeException> refusal = gate.apply(call, headers);
+        refusal.ifPresent(error -> call.close(error.getStatus(), error.getTrailers()));
+        return refusal.isPresent() ? new ServerCall.Listener<>() {} : next.startCall(call, headers);
+    }
+
+    public void restartOnAnotherPort() {
+        kill();
+        port = 0;
+        start();
     }
 
     public void kill() {

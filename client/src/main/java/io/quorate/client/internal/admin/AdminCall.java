@@ -132,7 +132,7 @@ final class AdminCall<Q, R> implements NodeConnection.Answer<R> {
                 .filter(NodeConnection::isAvailable)
                 .toList();
         if (available.isEmpty()) {
-            retryIn(backoff.nextNanos());
+            notDescribed();
             return;
         }
         descriptionsUnderWay = available.size();
@@ -159,11 +159,30 @@ final class AdminCall<Q, R> implements NodeConnection.Answer<R> {
 
                     @Override
                     public void onFailure(Failure failure) {
-                        if (descriptionsUnderWay > 0 && --descriptionsUnderWay == 0) {
-                            retryIn(backoff.nextNanos());
+                        if (descriptionsUnderWay > 0) {
+                            descriptionFailed(failure);
                         }
                     }
                 });
+    }
+
+    private void descriptionFailed(Failure failure) {
+        if (failure.isDenial() || failure.fromServer() && denial().isEmpty()) {
+            lastRefusal = Optional.of(failure);
+        }
+        if (--descriptionsUnderWay == 0) {
+            notDescribed();
+        }
+    }
+
+    private Optional<Failure> denial() {
+        return lastRefusal.filter(Failure::isDenial);
+    }
+
+    private void notDescribed() {
+        long askedNanos = lastRefusal.map(Failure::retryAfterNanos).orElse(0L);
+        denial().or(cluster::tlsMismatch)
+                .ifPresentOrElse(this::fail, () -> retryIn(Math.max(backoff.nextNanos(), askedNanos)));
     }
 
     private Optional<NodeConnection> anyNode() {
@@ -179,6 +198,11 @@ final class AdminCall<Q, R> implements NodeConnection.Answer<R> {
     public void onAnswer(R response) {
         cancelDeadline();
         answer.complete(response);
+    }
+
+    private void fail(Failure failure) {
+        cancelDeadline();
+        answer.completeExceptionally(failure.toException(what, attempts.outcome()));
     }
 
     private void cancelDeadline() {
@@ -198,12 +222,15 @@ final class AdminCall<Q, R> implements NodeConnection.Answer<R> {
             retryIn(backoff.nextNanos());
             return;
         }
-        if (!failure.isRetriable()) {
-            cancelDeadline();
-            answer.completeExceptionally(failure.toException(what, attempts.outcome()));
+        // A new cluster turns its features on a moment after its first election, and names the time to wait.
+        boolean soonEnabled = failure.is("FEATURE_NOT_ENABLED") && failure.retryAfterNanos() > 0;
+        if (!failure.isRetriable() && !soonEnabled) {
+            fail(failure);
             return;
         }
-        cluster.metadataLeaderFailed(asked.get(), failure);
+        if (!failure.is("QUOTA_EXCEEDED")) {
+            cluster.metadataLeaderFailed(asked.get(), failure);
+        }
         boolean firstRedirection = failure.is("NOT_LEADER")
                 && cluster.metadataLeader()
                         .filter(l -> redirectedTo.add(l.node()))
@@ -232,7 +259,7 @@ final class AdminCall<Q, R> implements NodeConnection.Answer<R> {
                     .toException(
                             what + " did not succeed" + within + ": "
                                     + lastRefusal.get().message(),
-                            true,
+                            denial().isEmpty(),
                             attempts.outcome()));
             return;
         }

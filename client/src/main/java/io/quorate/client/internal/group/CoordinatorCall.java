@@ -7,6 +7,7 @@ import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.client.internal.net.NodeConnection;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -79,6 +80,11 @@ final class CoordinatorCall<Q, R> {
         attempts.failed(failure);
         if (failure.is("DEADLINE_EXCEEDED")) {
             attemptNanos += TimeUnit.SECONDS.toNanos(1);
+        }
+        Optional<Failure> mismatch = route.cluster().tlsMismatch();
+        if (mismatch.isPresent()) {
+            answer.completeExceptionally(mismatch.get().toException(what, attempts.outcome()));
+            return;
         }
         // FENCED is about the generation that the request itself names.
         if (route.mayPass(failure) && !failure.is("FENCED")) {

@@ -75,7 +75,7 @@ final class CoordinatorRoute {
         } else {
             silent = Optional.of(node);
         }
-        if (failure.is("OVERLOADED") || failure.is("DISK_FULL")) {
+        if (failure.isBackPressure()) {
             return Math.max(backoff.nextNanos(), failure.retryAfterNanos())
                     + pace.nextNanos(cluster.loop().nanoTime());
         }

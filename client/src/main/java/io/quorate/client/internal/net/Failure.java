@@ -40,6 +40,9 @@ public record Failure(
         boolean neverSent,
         Map<String, String> metadata,
         long retryAfterNanos) {
+    /** This key is in the metadata if the node does not have the method. */
+    public static final String UNIMPLEMENTED = "unimplemented";
+
     private static final String DOMAIN = "quorate";
     private static final long LONGEST_PAUSE_SECONDS = 60;
     private static final Metadata.Key<com.google.rpc.Status> DETAILS = Metadata.Key.of(
@@ -52,6 +55,8 @@ public record Failure(
             "LEADERSHIP_LOST",
             "FENCED",
             "OVERLOADED",
+            "QUOTA_EXCEEDED",
+            TlsFailures.REASON,
             "DISK_FULL",
             "SHUTTING_DOWN",
             "REPLICA_FAILED",
@@ -96,6 +101,9 @@ public record Failure(
             "GROUP_CONFLICT",
             "REBALANCING",
             "LIMIT_REACHED",
+            "UNAUTHENTICATED",
+            "PERMISSION_DENIED",
+            "QUOTA_EXCEEDED",
             "FORBIDDEN");
 
     public static Failure local(String reason, String message) {
@@ -129,7 +137,11 @@ public record Failure(
                     info.getMetadataMap(),
                     retryAfterNanos);
         }
-        return new Failure(reasonOf(status.getCode()), describe(status), false, isNeverSent(status), Map.of(), 0);
+        Map<String, String> metadata =
+                status.getCode() == Status.Code.UNIMPLEMENTED ? Map.of(UNIMPLEMENTED, "true") : Map.of();
+        return TlsFailures.in(status)
+                .orElseGet(() -> new Failure(
+                        reasonOf(status.getCode()), describe(status), false, isNeverSent(status), metadata, 0));
     }
 
     /** The refusal of one lane of a stream. */
@@ -196,7 +208,8 @@ public record Failure(
             case UNAVAILABLE, CANCELLED, ABORTED, UNKNOWN -> "UNAVAILABLE";
             case DEADLINE_EXCEEDED -> "DEADLINE_EXCEEDED";
             case RESOURCE_EXHAUSTED -> "OVERLOADED";
-            case UNIMPLEMENTED, INVALID_ARGUMENT, UNAUTHENTICATED, PERMISSION_DENIED -> "INVALID_ARGUMENT";
+            case UNIMPLEMENTED, INVALID_ARGUMENT -> "INVALID_ARGUMENT";
+            case UNAUTHENTICATED, PERMISSION_DENIED -> code.name();
             default -> "INTERNAL";
         };
     }
@@ -240,9 +253,19 @@ public record Failure(
                 };
     }
 
+    /** Whether the login is not valid, or the user lacks a right. */
+    public boolean isDenial() {
+        return is("UNAUTHENTICATED") || is("PERMISSION_DENIED");
+    }
+
+    /** Whether the node is the right one, but cannot take more now. */
+    public boolean isBackPressure() {
+        return is("OVERLOADED") || is("DISK_FULL") || is("QUOTA_EXCEEDED");
+    }
+
     /** Whether the node could not be reached. */
     public boolean isTransport() {
-        return !fromServer && (is("UNAVAILABLE") || is("DEADLINE_EXCEEDED"));
+        return !fromServer && (is("UNAVAILABLE") || is("DEADLINE_EXCEEDED") || is(TlsFailures.REASON));
     }
 
     public boolean isRetriable() {
@@ -272,7 +295,8 @@ public record Failure(
     }
 
     public QuorateException toException(String what, Outcome outcome) {
-        return toException(what + ": " + message, isRetriable(), outcome);
+        // After a failed handshake the client tries other nodes. An application that hears of it need not try again.
+        return toException(what + ": " + message, isRetriable() && !is(TlsFailures.REASON), outcome);
     }
 
     /** With a text and a verdict on retries that differ from the node's. */

@@ -9,11 +9,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
-import io.grpc.stub.MetadataUtils;
-import io.quorate.wire.Forwarding;
-import io.quorate.wire.GrpcTarget;
 import io.quorate.wire.RecordBatch;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,19 +53,27 @@ final class NodeChannels {
     private static final long LONGEST_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final ClientLoop loop;
+    private final Dialer dialer;
     private final HostAndPort address;
     private final Duration longestIdle;
     private final List<Link> links = new ArrayList<>();
     /** Former connections: they get no new calls, but calls under way may go on. */
     private final List<Link> former = new ArrayList<>();
 
-    NodeChannels(ClientLoop loop, HostAndPort address) {
-        this(loop, address, LONGEST_IDLE);
+    /** Healthy connections with earlier certificates. Each closes when its last call ends. */
+    private final List<Link> superseded = new ArrayList<>();
+
+    private Object certificates;
+
+    NodeChannels(ClientLoop loop, Dialer dialer, HostAndPort address) {
+        this(loop, dialer, address, LONGEST_IDLE);
     }
 
     /** @param longestIdle connections without any call are closed after this time; at least one second */
-    NodeChannels(ClientLoop loop, HostAndPort address, Duration longestIdle) {
+    NodeChannels(ClientLoop loop, Dialer dialer, HostAndPort address, Duration longestIdle) {
         this.loop = loop;
+        this.dialer = dialer;
+        this.certificates = dialer.certificates();
         this.address = address;
         this.longestIdle = longestIdle;
     }
@@ -81,7 +85,7 @@ final class NodeChannels {
 
     /** Makes a call that is answered soon. */
     <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
-        for (Link link : links) {
+        for (Link link : currentLinks()) {
             if (link.windowBytes == WINDOW_BYTES) {
                 return link.channel.newCall(method, options);
             }
@@ -104,7 +108,7 @@ final class NodeChannels {
     }
 
     private <Q, R> ClientCall<Q, R> lasting(MethodDescriptor<Q, R> method, int windowBytes) {
-        Link link = links.stream()
+        Link link = currentLinks().stream()
                 .filter(each -> each.windowBytes == windowBytes && each.lasting < MAX_LASTING_CALLS)
                 .findFirst()
                 .orElseGet(() -> connect(windowBytes));
@@ -131,20 +135,28 @@ final class NodeChannels {
         };
     }
 
+    private List<Link> currentLinks() {
+        Object present = dialer.certificates();
+        if (!present.equals(certificates)) {
+            certificates = present;
+            moveLinksTo(superseded);
+        }
+        return links;
+    }
+
+    private void moveLinksTo(List<Link> ending) {
+        links.forEach(link -> link.channel.shutdown());
+        ending.removeIf(link -> link.channel.isTerminated());
+        ending.addAll(links);
+        links.clear();
+    }
+
     private Link connect(int windowBytes) {
-        // A refusal tells this client the leader. A request that is passed on would take the longer way every time.
-        Metadata headers = new Metadata();
-        headers.put(Forwarding.HEADER, Forwarding.NEVER);
-        ManagedChannel channel = NettyChannelBuilder.forTarget(GrpcTarget.of(address.toString()))
-                .usePlaintext()
+        // Not a direct executor: every callback must run on the loop, in order, whichever thread gRPC uses.
+        ManagedChannel channel = dialer.to(address, loop::executeUnlessEnded)
                 .eventLoopGroup(loop.group())
                 .channelType(loop.channelType())
-                // Not a direct executor: every callback must run on the loop, in order, whichever thread gRPC uses.
-                .executor(loop::executeUnlessEnded)
                 .disableRetry()
-                .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
-                // The JVM may be told to use a proxy for web pages. It leads to no node.
-                .proxyDetector(any -> null)
                 // Shorter than the delivery timeout: if this address swallows packets, another one may still lead to
                 // the node in time.
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
@@ -153,7 +165,6 @@ final class NodeChannels {
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_SECONDS / 2, TimeUnit.SECONDS)
                 .idleTimeout(Durations.millis(longestIdle), TimeUnit.MILLISECONDS)
-                .userAgent("quorate-java")
                 .build();
         Link link = new Link(channel, windowBytes, loop.nanoTime());
         links.add(link);
@@ -162,10 +173,9 @@ final class NodeChannels {
 
     /** Calls under way may go on. The next call opens a new connection. */
     void shutdown() {
-        links.forEach(link -> link.channel.shutdown());
-        former.removeIf(link -> link.channel.isTerminated());
-        former.addAll(links);
-        links.clear();
+        moveLinksTo(former);
+        former.addAll(superseded);
+        superseded.clear();
     }
 
     /**

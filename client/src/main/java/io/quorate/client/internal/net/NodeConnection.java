@@ -48,17 +48,17 @@ public final class NodeConnection {
     private int timeouts;
     private String lastError = "not asked yet";
     /** The last transport failure other than a timeout, since the node last answered. */
-    private Optional<String> broken = Optional.empty();
+    private Optional<Failure> broken = Optional.empty();
 
     private boolean answered;
     private boolean closed;
 
-    public NodeConnection(ClientLoop loop, HostAndPort address, Backoff backoff, ClientMetrics metrics) {
+    public NodeConnection(ClientLoop loop, Dialer dialer, HostAndPort address, Backoff backoff, ClientMetrics metrics) {
         this.loop = loop;
         this.address = address;
         this.backoff = backoff;
         this.metrics = metrics;
-        this.channels = new NodeChannels(loop, address);
+        this.channels = new NodeChannels(loop, dialer, address);
     }
 
     public String address() {
@@ -88,6 +88,11 @@ public final class NodeConnection {
         return backoff.hasFailed();
     }
 
+    /** The failed handshake that keeps the client from this node, if there is one. */
+    public Optional<Failure> tlsFailure() {
+        return broken.filter(failure -> failure.is(TlsFailures.REASON));
+    }
+
     /** Whether the node has ever answered. */
     public boolean hasAnswered() {
         return answered;
@@ -107,10 +112,10 @@ public final class NodeConnection {
     public void failed(long callEpoch, Failure failure) {
         boolean tooLate = failure.is("DEADLINE_EXCEEDED");
         lastError = tooLate && broken.isPresent()
-                ? failure.message() + "; before that: " + broken.get()
+                ? failure.message() + "; before that: " + broken.get().message()
                 : failure.message();
         if (failure.isTransport() && !tooLate) {
-            broken = Optional.of(failure.message());
+            broken = Optional.of(failure);
         }
         if (failure.isTransport() && callEpoch == epoch) {
             epoch++;

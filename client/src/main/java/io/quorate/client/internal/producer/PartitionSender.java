@@ -32,7 +32,7 @@ final class PartitionSender implements AppendSession.Listener, PartitionRoute.Ow
         /** These batches were given to this partition, and surely are not in its log. */
         void putBack(List<PendingBatch> batches);
 
-        /** The topic was deleted, or created again. */
+        /** The topic was deleted or created again, or is closed to this client. */
         void onGone(Failure failure);
     }
 
@@ -198,7 +198,7 @@ final class PartitionSender implements AppendSession.Listener, PartitionRoute.Ow
     }
 
     @Override
-    public void onNoSuchPartition(Failure failure) {
+    public void onNoRoute(Failure failure) {
         backlog.failAll(failure);
         stalled = true;
         if (failure.is("UNKNOWN_PARTITION")) {
@@ -259,6 +259,10 @@ final class PartitionSender implements AppendSession.Listener, PartitionRoute.Ow
         if (!failure.isRefusalOfBatch()) {
             stalled = true;
             keyless.putBack(backlog.withdraw());
+        }
+        if (failure.isDenial() && !from.isOpened()) {
+            // Rights belong to the topic, so no other partition would take the records.
+            keyless.onGone(failure);
         }
         pump();
         keyless.onChange();

@@ -186,7 +186,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
     }
 
     @Override
-    public void onNoSuchPartition(Failure failure) {
+    public void onNoRoute(Failure failure) {
         end(new Item.Trouble(failure.toException(what(), Outcome.NOT_APPLIED)));
     }
 

@@ -7,6 +7,7 @@ import io.quorate.client.ClientConfig;
 import io.quorate.client.ClientMetrics;
 import io.quorate.client.internal.net.Backoff;
 import io.quorate.client.internal.net.ClientLoop;
+import io.quorate.client.internal.net.Dialer;
 import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.GuardedMetrics;
 import io.quorate.client.internal.net.HostAndPort;
@@ -66,6 +67,7 @@ public final class Cluster {
     private static final int MAX_CANDIDATES = 16;
 
     private final ClientLoop loop;
+    private final Dialer dialer;
     private final ClientConfig config;
     private final ClientMetrics metrics;
     private final Map<String, NodeConnection> connections = new LinkedHashMap<>();
@@ -86,8 +88,9 @@ public final class Cluster {
     private boolean described;
     private boolean closed;
 
-    public Cluster(ClientLoop loop, ClientConfig config) {
+    public Cluster(ClientLoop loop, Dialer dialer, ClientConfig config) {
         this.loop = loop;
+        this.dialer = dialer;
         this.config = config;
         this.metrics = new GuardedMetrics(config.metrics());
         for (String address : config.bootstrap()) {
@@ -382,7 +385,7 @@ public final class Cluster {
      */
     public NodeConnection connection(String address) {
         return connections.computeIfAbsent(address, text -> {
-            NodeConnection node = new NodeConnection(loop, HostAndPort.parse(text), newBackoff(), metrics);
+            NodeConnection node = new NodeConnection(loop, dialer, HostAndPort.parse(text), newBackoff(), metrics);
             if (closed) {
                 node.close();
             }
@@ -398,6 +401,20 @@ public final class Cluster {
             }
         }
         return aliases.getOrDefault(node.address(), 0);
+    }
+
+    /**
+     * The failed handshake that shows this client to be set up wrongly: no node has ever answered it, and all have been
+     * tried. A client that has worked keeps trying instead, since a renewed certificate may cure the failure.
+     */
+    public Optional<Failure> tlsMismatch() {
+        if (connections.values().stream().anyMatch(node -> node.hasAnswered() || !node.hasFailed())) {
+            return Optional.empty();
+        }
+        return connections.values().stream()
+                .flatMap(node -> node.tlsFailure().stream()
+                        .map(failure -> Failure.local(failure.reason(), node.address() + ": " + failure.message())))
+                .findFirst();
     }
 
     /** A readable list of all addresses, and why each did not answer. */

@@ -40,7 +40,8 @@ public final class LeaderRoute extends PartitionRoute {
     @Override
     void onFailed(Cluster.Target leader, Failure failure) {
         // An overloaded leader still leads. So does one with a full disk, unless another node takes over.
-        if (!failure.is("OVERLOADED") && !failure.is("DISK_FULL")) {
+        // A denial says nothing about the leader, which other users of this client still need.
+        if (!failure.isBackPressure() && !failure.isDenial()) {
             cluster.leaderFailed(topic, partition, leader, failure);
         }
     }

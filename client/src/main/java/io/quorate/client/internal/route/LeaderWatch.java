@@ -129,7 +129,7 @@ public final class LeaderWatch implements ReadWatch, TopicLookup.Subscriber {
     }
 
     @Override
-    public void onUnknownTopic(Failure failure) {
+    public void onRefused(Failure failure) {
         stop();
         onReplaced.run();
     }

@@ -150,7 +150,7 @@ public final class PartitionCall<Q, R> implements PartitionRoute.Owner {
     }
 
     @Override
-    public void onNoSuchPartition(Failure failure) {
+    public void onNoRoute(Failure failure) {
         fail(failure);
     }
 

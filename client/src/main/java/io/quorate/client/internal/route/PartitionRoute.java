@@ -9,6 +9,7 @@ import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.v1.Topic;
 import java.util.Optional;
+import java.util.concurrent.Future;
 
 /**
  * Finds a node that serves one partition, for one user: a producer's partition, a reader or a request. The user asks
@@ -30,10 +31,10 @@ public abstract class PartitionRoute implements TopicLookup.Subscriber {
         void onFound(Cluster.Target target);
 
         /**
-         * The partition does not exist, or belongs to a new topic now. May be called from within
-         * {@link PartitionRoute#start}.
+         * The partition does not exist, belongs to a new topic now, or is closed to this client. May be called from
+         * within {@link PartitionRoute#start}.
          */
-        void onNoSuchPartition(Failure failure);
+        void onNoRoute(Failure failure);
     }
 
     /** After this many answers without the partition, it does not exist. */
@@ -50,6 +51,7 @@ public abstract class PartitionRoute implements TopicLookup.Subscriber {
     private long retryAtNanos;
     private int answersWithoutPartition;
     private boolean seeking;
+    private Optional<Future<?>> quotaWait = Optional.empty();
     private Optional<Failure> lastRefusal = Optional.empty();
 
     PartitionRoute(Cluster cluster, String topic, int partition, Owner owner) {
@@ -95,16 +97,32 @@ public abstract class PartitionRoute implements TopicLookup.Subscriber {
         if (!seeking) {
             seeking = true;
             answersWithoutPartition = 0;
-            attempt();
-            if (seeking) {
-                lookup.subscribe(this);
+            if (waitsForQuota()) {
+                // A search meanwhile would use up the requests that the quota allows next.
+                quotaWait = Optional.of(tasks().schedule(retryAtNanos - loop.nanoTime(), this::seek));
+            } else {
+                seek();
             }
+        }
+    }
+
+    private boolean waitsForQuota() {
+        return !mayRepeat()
+                && lastRefusal.filter(refusal -> refusal.is("QUOTA_EXCEEDED")).isPresent();
+    }
+
+    private void seek() {
+        attempt();
+        if (seeking) {
+            lookup.subscribe(this);
         }
     }
 
     /** Takes a node if one is known now. Asks no node. */
     public final void tryKnown() {
-        attempt();
+        if (!waitsForQuota()) {
+            attempt();
+        }
     }
 
     /**
@@ -137,6 +155,7 @@ public abstract class PartitionRoute implements TopicLookup.Subscriber {
 
     public final void stop() {
         seeking = false;
+        quotaWait.ifPresent(timer -> timer.cancel(false));
         lookup.unsubscribe(this);
     }
 
@@ -181,15 +200,15 @@ public abstract class PartitionRoute implements TopicLookup.Subscriber {
     }
 
     @Override
-    public final void onUnknownTopic(Failure failure) {
+    public final void onRefused(Failure failure) {
         stop();
-        owner.onNoSuchPartition(failure);
+        owner.onNoRoute(failure);
     }
 
     private void attempt() {
         if (boundGroupId > 0 && cluster.groupId(topic, partition) > boundGroupId) {
             stop();
-            owner.onNoSuchPartition(recreated());
+            owner.onNoRoute(recreated());
             return;
         }
         Optional<Cluster.Target> target = choose(boundGroupId);
@@ -216,7 +235,7 @@ public abstract class PartitionRoute implements TopicLookup.Subscriber {
         answersWithoutPartition++;
         if (answersWithoutPartition >= ANSWERS_TO_BELIEVE_UNKNOWN) {
             stop();
-            owner.onNoSuchPartition(Failure.refusal(
+            owner.onNoRoute(Failure.refusal(
                     "UNKNOWN_PARTITION",
                     "topic '" + topic + "' has " + description.get().getPartitionsCount()
                             + " partitions, counted from 0; there is no partition " + partition));

@@ -41,8 +41,8 @@ final class TopicLookup {
         /** A node has answered: {@link Cluster#leader} may know more now. */
         void onAnswer();
 
-        /** The nodes agree that there is no such topic. */
-        void onUnknownTopic(Failure failure);
+        /** The nodes agree that there is no such topic, or that this client cannot ask for it. */
+        void onRefused(Failure failure);
     }
 
     private static final long CALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -66,6 +66,7 @@ final class TopicLookup {
 
     private final Set<NodeConnection> underWay = new HashSet<>();
     private final Map<NodeConnection, Integer> unknownAnswers = new HashMap<>();
+    private final Map<NodeConnection, Failure> denials = new HashMap<>();
     private final Backoff electionPause = new Backoff(ELECTION_PAUSE, ELECTION_PAUSE);
     private final Backoff backoff;
     private Optional<Topic> description = Optional.empty();
@@ -104,6 +105,7 @@ final class TopicLookup {
         if (first) {
             rounds = 0;
             backoff.reset();
+            denials.clear();
             unknownAnswers.clear();
         }
         // Does not wait for the next round: the subscriber has just learned of a change. Nodes that still owe an answer
@@ -178,7 +180,12 @@ final class TopicLookup {
                             Optional<Topic> found = response.getTopicsList().stream()
                                     .filter(each -> each.getName().equals(topic))
                                     .findFirst();
-                            answered(node, found);
+                            if (found.isPresent()) {
+                                answered(node, found);
+                            } else {
+                                // The list lacks the topics that the user may not see. Only a question by name tells.
+                                ask(node);
+                            }
                         }
 
                         @Override
@@ -210,15 +217,36 @@ final class TopicLookup {
     private void failed(NodeConnection node, Failure failure) {
         if (failure.is("UNKNOWN_TOPIC")) {
             answered(node, Optional.empty());
+        } else if (failure.is("QUOTA_EXCEEDED")) {
+            tasks.schedule(failure.retryAfterNanos(), () -> underWay.remove(node));
         } else {
             underWay.remove(node);
+            if (failure.isDenial()) {
+                denials.put(node, failure);
+            }
+            agreedDenial().or(cluster::tlsMismatch).ifPresent(this::refuse);
         }
+    }
+
+    /** The denial by a majority, or by all nodes that can be reached. A single node may be cut off from a new right. */
+    private Optional<Failure> agreedDenial() {
+        return denials.values().stream()
+                .findAny()
+                .filter(denial -> denials.size() > cluster.size() / 2
+                        || cluster.candidates().stream()
+                                .allMatch(node -> node.hasFailed() || denials.containsKey(node)));
+    }
+
+    private void refuse(Failure failure) {
+        denials.clear();
+        forEach(subscriber -> subscriber.onRefused(failure));
     }
 
     private void answered(NodeConnection node, Optional<Topic> answer) {
         underWay.remove(node);
         if (answer.isPresent()) {
             description = answer;
+            denials.clear();
             unknownAnswers.clear();
             forEach(Subscriber::onAnswer);
             return;
@@ -232,8 +260,7 @@ final class TopicLookup {
             unknownAnswers.clear();
             description = Optional.empty();
             cluster.forget(topic);
-            Failure failure = Failure.refusal("UNKNOWN_TOPIC", "there is no topic '" + topic + "'");
-            forEach(subscriber -> subscriber.onUnknownTopic(failure));
+            refuse(Failure.refusal("UNKNOWN_TOPIC", "there is no topic '" + topic + "'"));
         }
     }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.stub.ClientCalls;
+import io.quorate.client.ClientConfig;
 import io.quorate.client.fake.FakeCluster;
 import io.quorate.client.fake.ForgetfulRelay;
 import io.quorate.v1.ClusterServiceGrpc;
@@ -41,7 +42,11 @@ class NodeChannelsTest {
     @DisplayName("are closed when idle, before a firewall drops them, and opened again when needed")
     void idle() throws Exception {
         try (ForgetfulRelay relay = new ForgetfulRelay(cluster.node(1).address())) {
-            NodeChannels channels = new NodeChannels(loop, HostAndPort.parse(relay.address()), Duration.ofSeconds(1));
+            NodeChannels channels = new NodeChannels(
+                    loop,
+                    new Dialer(ClientConfig.of(relay.address())),
+                    HostAndPort.parse(relay.address()),
+                    Duration.ofSeconds(1));
             assertEquals(1, describe(channels));
 
             assertTrue(relay.awaitNoConnection(60_000));

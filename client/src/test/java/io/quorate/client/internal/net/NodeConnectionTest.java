@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.ClientConfig;
 import io.quorate.client.ClientMetrics;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
@@ -19,6 +20,7 @@ class NodeConnectionTest {
     private final ClientLoop loop = new ClientLoop();
     private final NodeConnection node = new NodeConnection(
             loop,
+            new Dialer(ClientConfig.of("127.0.0.1")),
             HostAndPort.parse("127.0.0.1:7400"),
             new Backoff(Duration.ofMillis(5), Duration.ofMillis(50)),
             ClientMetrics.NONE);

@@ -10,6 +10,7 @@ import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.fake.FakeCluster;
 import io.quorate.client.internal.net.ClientLoop;
+import io.quorate.client.internal.net.Dialer;
 import io.quorate.client.internal.reader.ReadPump.Item;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.wire.BatchCompressor;
@@ -36,7 +37,7 @@ class ReadPumpTest {
     private final FakeCluster nodes = new FakeCluster(1, 1);
     private final ClientLoop loop = new ClientLoop();
     private final ClientConfig config = ClientConfig.of(nodes.uri());
-    private final Cluster view = new Cluster(loop, config);
+    private final Cluster view = new Cluster(loop, new Dialer(config), config);
     private final BlockingQueue<Item> queue = new LinkedBlockingQueue<>();
 
     @AfterEach

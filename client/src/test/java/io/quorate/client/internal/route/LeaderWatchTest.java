@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.fake.FakeCluster;
 import io.quorate.client.internal.net.ClientLoop;
+import io.quorate.client.internal.net.Dialer;
 import io.quorate.client.internal.net.HostAndPort;
 import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.client.internal.net.NodeConnection;
@@ -29,7 +30,8 @@ class LeaderWatchTest {
 
     private final FakeCluster nodes = new FakeCluster(3, 1);
     private final ClientLoop loop = new ClientLoop();
-    private final Cluster view = new Cluster(loop, ClientConfig.of(HostAndPort.parseUri(nodes.uri())));
+    private final ClientConfig config = ClientConfig.of(nodes.uri());
+    private final Cluster view = new Cluster(loop, new Dialer(config), config);
     private final CompletableFuture<Void> replaced = new CompletableFuture<>();
     private final LoopTasks tasks = new LoopTasks(loop, replaced::completeExceptionally);
     private final LeaderWatch watch = loop.await(loop.call(() -> {

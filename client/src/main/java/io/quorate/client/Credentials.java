@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+
+/**
+ * A password or token with which a client logs in. The client sends it with every call, and only over {@link Tls}.
+ *
+ * <p>A file holds the secret alone, on one line. The client looks at it every second, so the secret can be replaced
+ * while the application runs. A pipe is read only once.
+ */
+public final class Credentials {
+    /** RFC 6750, section 2.1. */
+    private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9._~+/-]+=*");
+
+    private final String description;
+    private final Supplier<String> authorization;
+
+    private Credentials(String description, Supplier<String> authorization) {
+        this.description = description;
+        this.authorization = authorization;
+    }
+
+    /** @throws IllegalArgumentException if the user or the password cannot be sent */
+    public static Credentials password(String user, String password) {
+        String header = basic(user, password);
+        return new Credentials("the password of " + user, () -> header);
+    }
+
+    /** @throws IllegalArgumentException if the file has no password now */
+    public static Credentials passwordFile(String user, Path file) {
+        return inFile("the password of " + user, file, password -> basic(user, password));
+    }
+
+    /** @throws IllegalArgumentException if the text cannot be a token */
+    public static Credentials token(String token) {
+        String header = bearer(token);
+        return new Credentials("a token", () -> header);
+    }
+
+    /** @throws IllegalArgumentException if the file has no token now */
+    public static Credentials tokenFile(Path file) {
+        return inFile("the token", file, Credentials::bearer);
+    }
+
+    /**
+     * Reads a password or token as the client does: as UTF-8, or as UTF-16 after a byte order mark, without the line end.
+     *
+     * @throws IllegalArgumentException if the file cannot be read, is empty or too large, or has several lines
+     */
+    public static String secretIn(Path file) {
+        return SecretFile.read(file);
+    }
+
+    private static Credentials inFile(String what, Path file, UnaryOperator<String> header) {
+        String first = header.apply(secretIn(file));
+        return new Credentials(
+                what + " in " + file, Files.isRegularFile(file) ? () -> header.apply(secretIn(file)) : () -> first);
+    }
+
+    private static String basic(String user, String password) {
+        // The message leaves the name out: with a colon, it probably contains the password.
+        if (user.isEmpty() || user.chars().anyMatch(c -> c == ':' || Character.isISOControl(c))) {
+            throw new IllegalArgumentException(
+                    "the user name is empty, or has a colon or a control character; give the name and the password separately");
+        }
+        if (password.isEmpty()) {
+            throw new IllegalArgumentException("the password of " + user + " is empty");
+        }
+        return "Basic "
+                + Base64.getEncoder()
+                        .encodeToString(bounded(user + ":" + password).getBytes(UTF_8));
+    }
+
+    private static String bearer(String token) {
+        if (!TOKEN.matcher(bounded(token).strip()).matches()) {
+            throw new IllegalArgumentException(
+                    "the token is empty, or has characters that no token has; copy it whole, from qrt_ on");
+        }
+        return "Bearer " + token.strip();
+    }
+
+    private static String bounded(String secret) {
+        int bytes = secret.getBytes(UTF_8).length;
+        if (bytes > SecretFile.MAX_BYTES) {
+            throw new IllegalArgumentException(
+                    "the credentials have " + bytes + " bytes; at most " + SecretFile.MAX_BYTES + " can be sent");
+        }
+        return secret;
+    }
+
+    /**
+     * The value of the header {@code authorization}, for gRPC and HTTP. It contains the secret. A file is read anew.
+     *
+     * @throws IllegalArgumentException if the file has no secret now
+     */
+    public String authorization() {
+        return authorization.get();
+    }
+
+    /** Never shows the secret. */
+    @Override
+    public String toString() {
+        return description;
+    }
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client;
+
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.client.internal.net.HostAndPort;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * How a client encrypts its connections, and which nodes it trusts. The certificate of every node is verified, with its
+ * host name. That cannot be switched off, and the client never falls back to plain text.
+ *
+ * <p>All files are PEM. The client looks at them every second, and uses changed ones for its next calls.
+ *
+ * @param caFile     the authorities that sign the certificates of the nodes; empty: those that the JVM trusts
+ * @param identity   the certificate with which the client logs in, if any
+ * @param serverName the name that the certificates of all nodes must have; empty: the host of each node's address
+ */
+public record Tls(Optional<Path> caFile, Optional<Identity> identity, Optional<String> serverName) {
+    /**
+     * @param certFile the certificate, followed by any intermediate ones
+     * @param keyFile  its private key, without a passphrase
+     */
+    public record Identity(Path certFile, Path keyFile) {
+        public Identity {
+            requireNonNull(certFile, "certFile");
+            requireNonNull(keyFile, "keyFile");
+        }
+    }
+
+    public Tls {
+        requireNonNull(caFile, "caFile");
+        requireNonNull(identity, "identity");
+        serverName = serverName.map(name -> HostAndPort.parse(name).host());
+    }
+
+    /** Trusts only the authorities in this file. */
+    public static Tls trusting(Path caFile) {
+        return new Tls(Optional.of(caFile), Optional.empty(), Optional.empty());
+    }
+
+    /** Trusts the authorities of the JVM: the public ones, unless {@code javax.net.ssl.trustStore} names others. */
+    public static Tls trustingJvm() {
+        return new Tls(Optional.empty(), Optional.empty(), Optional.empty());
+    }
+
+    /** Logs in with a certificate. A node prefers {@link Credentials} if the client has both. */
+    public Tls withCertificate(Path certFile, Path keyFile) {
+        return new Tls(caFile, Optional.of(new Identity(certFile, keyFile)), serverName);
+    }
+
+    /** For nodes behind a tunnel, whose certificates do not have the address that the client uses. */
+    public Tls withServerName(String name) {
+        return new Tls(caFile, identity, Optional.of(name));
+    }
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.grpc;
+
+import io.grpc.Channel;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.quorate.client.ClientConfig;
+import io.quorate.client.QuorateException;
+import io.quorate.client.QuorateException.Outcome;
+import io.quorate.client.internal.net.Dialer;
+import io.quorate.client.internal.net.Failure;
+import io.quorate.client.internal.net.HostAndPort;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Channels to single nodes, with the TLS and credentials of a client, but without its routing and retries. A node
+ * answers calls on them itself, and does not pass them on to a leader. Not thread-safe.
+ */
+public final class DirectChannels implements AutoCloseable {
+    private final Dialer dialer;
+    private final Map<String, ManagedChannel> channels = new HashMap<>();
+    private final List<ManagedChannel> superseded = new ArrayList<>();
+    private Object certificates;
+
+    /** @throws IllegalArgumentException if a file cannot be used, or if credentials would travel in plain text */
+    public DirectChannels(ClientConfig config) {
+        this.dialer = new Dialer(config);
+        this.certificates = dialer.certificates();
+    }
+
+    /** The channel to a host:port. Ask again for each call, since renewed certificates need a new channel. */
+    public Channel to(String address) {
+        Object present = dialer.certificates();
+        if (!present.equals(certificates)) {
+            certificates = present;
+            superseded.removeIf(ManagedChannel::isTerminated);
+            channels.values().forEach(channel -> superseded.add(channel.shutdown()));
+            channels.clear();
+        }
+        return channels.computeIfAbsent(address, text -> dialer.to(HostAndPort.parse(text), Runnable::run)
+                .build());
+    }
+
+    /**
+     * Translates the error of a stub as the client would.
+     *
+     * @param what the request or its node, for the message
+     */
+    public static QuorateException exception(String what, Throwable error) {
+        Failure failure = Failure.of(Status.fromThrowable(error), Status.trailersFromThrowable(error));
+        return failure.toException(what, failure.isSureRefusal() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN);
+    }
+
+    /** Ends all calls. */
+    @Override
+    public void close() {
+        channels.values().forEach(ManagedChannel::shutdownNow);
+        superseded.forEach(ManagedChannel::shutdownNow);
+        dialer.close();
+    }
+}
