@@ -68,9 +68,6 @@
               <signaturesFiles>
                 <signaturesFile>${quorate.forbidden-apis}/cli.txt</signaturesFile>
               </signaturesFiles>
-              <excludes>
-                <exclude>io/quorate/cli/base/NodeChannel*</exclude>
-              </excludes>
             </configuration>
           </execution>
         </executions>

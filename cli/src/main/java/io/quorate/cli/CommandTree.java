@@ -14,7 +14,9 @@ import io.quorate.cli.cluster.ClusterVerb;
 import io.quorate.cli.cluster.HealthVerb;
 import io.quorate.cli.completion.CompletionVerb;
 import io.quorate.cli.completion.NamesVerb;
+import io.quorate.cli.context.ContextVerb;
 import io.quorate.cli.data.AppendVerb;
+import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.data.ReadVerb;
 import io.quorate.cli.data.TailVerb;
 import io.quorate.cli.dev.DevVerb;
@@ -26,10 +28,14 @@ import io.quorate.cli.nodes.NodeVerb;
 import io.quorate.cli.nodes.RebalanceVerb;
 import io.quorate.cli.output.Terminal;
 import io.quorate.cli.output.Terminal.ReaderGoneException;
+import io.quorate.cli.security.AclVerb;
+import io.quorate.cli.security.QuotaVerb;
+import io.quorate.cli.security.SecurityVerb;
+import io.quorate.cli.security.TokenVerb;
+import io.quorate.cli.security.UserVerb;
 import io.quorate.cli.server.ServerVerb;
 import io.quorate.cli.topic.TopicVerb;
 import io.quorate.client.QuorateException;
-import io.quorate.node.api.GroupApi;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -111,6 +117,12 @@ final class CommandTree {
         verbs.put("node", NodeVerb::create);
         verbs.put("rebalance", RebalanceVerb::new);
         verbs.put("cert", CertVerb::create);
+        verbs.put("security", SecurityVerb::create);
+        verbs.put("user", UserVerb::create);
+        verbs.put("token", TokenVerb::create);
+        verbs.put("acl", AclVerb::create);
+        verbs.put("quota", QuotaVerb::create);
+        verbs.put("context", ContextVerb::create);
         verbs.put("log", LogVerb::create);
         verbs.put("explain", ExplainVerb::new);
         verbs.put("events", EventsVerb::new);
@@ -165,9 +177,9 @@ final class CommandTree {
         }
     }
 
-    /** Keeps picocli from taking the name of the internal topic for a file of arguments. */
+    /** Keeps picocli from taking the name of an internal topic for a file of arguments. */
     private static String escaped(String argument) {
-        return (argument + "/").startsWith(GroupApi.TOPIC + "/") ? "@" + argument : argument;
+        return PartitionTarget.isInternal(argument) ? "@" + argument : argument;
     }
 
     /** Whether an argument has bytes that are invalid in the encoding of the locale: Java replaces them by U+FFFD. */
@@ -177,6 +189,14 @@ final class CommandTree {
     }
 
     private int usageError(ParameterException e) {
+        // The parser's message would repeat the secret.
+        if (arguments.stream().anyMatch(argument -> argument.matches("(?s)--(password|new-password|token)(=.*)?"))) {
+            return print(
+                    "USAGE",
+                    "no option takes a password or token, since other users of this machine can see arguments",
+                    "use --password-file, --new-password-file or --token-file, or set QUORATE_PASSWORD or QUORATE_TOKEN",
+                    ExitCode.USAGE);
+        }
         String command = e.getCommandLine().getCommandSpec().qualifiedName(" ");
         String suggestion = "";
         if (e instanceof UnmatchedArgumentException unmatched) {
@@ -244,12 +264,13 @@ final class CommandTree {
             synopsisSubcommandLabel = "VERB",
             header = "A durable, replicated log.",
             description =
-                    "Verbs ask the cluster of --bootstrap, $QUORATE_BOOTSTRAP, ./quorate-dev or 127.0.0.1:7400 to 7402.",
+                    "Verbs ask the cluster of --bootstrap, --context, $QUORATE_BOOTSTRAP, ./quorate-dev, the current"
+                            + " context or 127.0.0.1:7400 to 7402.",
             footer = {
                 "",
                 "Begin with: quorate dev",
                 "Exit codes: 0 ok · 1 failed · 2 usage · 3 unhealthy · 4 not found · 5 precondition or fenced",
-                "            6 unavailable or deadline · 130 interrupted"
+                "            6 unavailable or deadline · 7 denied · 130 interrupted"
             })
     static final class QuorateCommand extends Verb {
         QuorateCommand(CliContext context) {

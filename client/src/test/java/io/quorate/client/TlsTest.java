@@ -65,6 +65,8 @@ class TlsTest extends ProducerFixture {
         cluster = new FakeCluster(certificates.length, certificates.length);
         for (int i = 0; i < certificates.length; i++) {
             FakeNode node = cluster.nodes.get(i);
+            // Without lanes, breakSessions ends whole streams, as a real node does when a login expires.
+            node.maxBatchVersion = 0;
             node.gate = (call, headers) -> {
                 String login = headers.containsKey(AUTHORIZATION)
                         ? headers.get(AUTHORIZATION)

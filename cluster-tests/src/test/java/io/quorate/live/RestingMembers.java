@@ -8,7 +8,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.quorate.cli.base.NodeChannel;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.JoinRequest;
 import io.quorate.v1.JoinResponse;

@@ -50,6 +50,11 @@ public final class CliException extends RuntimeException {
         return exitCode;
     }
 
+    /** Whether a node is up, but refuses the TLS settings, the login or the pace of this command. */
+    public boolean isAboutCaller() {
+        return exitCode == ExitCode.DENIED || reason.equals("QUOTA_EXCEEDED");
+    }
+
     public String reason() {
         return reason;
     }
@@ -80,6 +85,13 @@ public final class CliException extends RuntimeException {
                 "is the cluster running? quorate dev starts one here, --bootstrap names another";
             case "NO_LEADER", "NO_QUORUM", "LEADERSHIP_LOST", "REPLICA_FAILED", "SHUTTING_DOWN", "NOT_LEADER" ->
                 "quorate cluster status shows which nodes are missing";
+            case "TLS_FAILED" ->
+                "--ca-file FILE names the cluster's authority; quorate context list shows saved settings";
+            case "UNAUTHENTICATED" ->
+                "log in with --user and --password-file, with --token-file, or with --cert-file and --key-file";
+            case "PERMISSION_DENIED" ->
+                "quorate acl check shows the deciding rule; an administrator grants rights with quorate acl add";
+            case "QUOTA_EXCEEDED" -> "try again slower; quorate quota list shows the limits";
             case "OVERLOADED" -> "try again, or slower";
             case "DISK_FULL" -> "quorate cluster status shows which disks are full; appends resume when there is room";
             case "INTERNAL" -> "the server's log has the details";

@@ -3,8 +3,10 @@ package io.quorate.cli.base;
 
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
+import java.io.Console;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;
 
 /** A verb that talks to a cluster. */
@@ -14,7 +16,7 @@ public abstract class ClientVerb extends Verb {
             paramLabel = "HOST:PORT[,...]",
             description =
                     "Nodes to ask first. Default: $QUORATE_BOOTSTRAP, else the dev cluster of ./quorate-dev, else "
-                            + Bootstrap.DEFAULT_ADDRESS + " to 7402.")
+                            + "the current context, else " + Bootstrap.DEFAULT_ADDRESS + " to 7402.")
     private @Nullable String bootstrap;
 
     @SuppressWarnings("NullAway.Init") // picocli sets the default
@@ -25,12 +27,44 @@ public abstract class ClientVerb extends Verb {
             description = "How long one request may take. Default: ${DEFAULT-VALUE}.")
     private Duration timeout;
 
+    @Option(
+            names = "--context",
+            paramLabel = "CONTEXT",
+            description = "The cluster and login of this context. Default: $QUORATE_CONTEXT.")
+    private @Nullable String contextName;
+
+    @ArgGroup(validate = false, heading = AccessOptions.HEADING)
+    private AccessOptions access = new AccessOptions();
+
+    /** Made once, since the password may come from a pipe or the keyboard. */
+    private @Nullable ClientConfig config;
+
     protected ClientVerb(CliContext context) {
         super(context);
     }
 
     protected final Bootstrap bootstrap() {
-        return Bootstrap.resolve(bootstrap, context);
+        return Bootstrap.resolve(bootstrap, contextName, context);
+    }
+
+    /** The addresses, TLS and login of this command. */
+    protected final ClientConfig clientConfig() {
+        if (config == null) {
+            Bootstrap cluster = bootstrap();
+            config = withTypedPassword(access.access(context).over(cluster.access()))
+                    .configFor(cluster.addresses())
+                    .withRequestTimeout(timeout());
+        }
+        return config;
+    }
+
+    private Access withTypedPassword(Access given) {
+        Console console = given.lacksPassword() && terminal().errIsTty() ? System.console() : null;
+        char[] typed = console == null
+                ? null
+                : console.readPassword(
+                        "Password of %s: ", given.get(Access.Key.USER).orElseThrow());
+        return typed == null ? given : given.with(Access.Key.PASSWORD, new String(typed));
     }
 
     protected final Duration timeout() {
@@ -55,7 +89,7 @@ public abstract class ClientVerb extends Verb {
                     "WHICH_CLUSTER",
                     doubt + ", so it is unclear which cluster is meant",
                     "quorate dev starts it; --bootstrap " + Bootstrap.DEFAULT_ADDRESS
-                            + " chooses the cluster at that address",
+                            + " chooses the cluster at that address, --context NAME that of a context",
                     null);
         });
         return bootstrap;
@@ -64,9 +98,9 @@ public abstract class ClientVerb extends Verb {
     protected final QuorateClient connect() {
         Bootstrap bootstrap = bootstrap();
         bootstrap.doubt().ifPresent(doubt -> terminal().error(doubt + "; asking " + bootstrap.addresses()));
+        ClientConfig chosen = clientConfig();
         WaitingNotice.showIfNeeded(terminal(), bootstrap, timeout());
-        ClientConfig defaults = ClientConfig.of(bootstrap.addresses());
-        return QuorateClient.connect(
-                new ClientConfig(defaults.bootstrap(), timeout(), defaults.initialBackoff(), defaults.maxBackoff()));
+
+        return QuorateClient.connect(chosen);
     }
 }

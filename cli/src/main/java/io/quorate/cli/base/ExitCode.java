@@ -14,6 +14,8 @@ public final class ExitCode {
     public static final int PRECONDITION = 5;
     /** No node could serve the request in time. The same request may succeed later. */
     public static final int UNAVAILABLE = 6;
+    /** TLS failed, the login is not valid, or the user lacks a right. */
+    public static final int DENIED = 7;
     /** Set by the JVM itself when SIGINT ends it. */
     public static final int INTERRUPTED = 130;
 
@@ -26,6 +28,7 @@ public final class ExitCode {
     public static int ofReason(String reason) {
         return switch (reason) {
             case "INVALID_ARGUMENT" -> USAGE;
+            case "UNAUTHENTICATED", "PERMISSION_DENIED", "TLS_FAILED" -> DENIED;
             case "UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "TOPIC_RECREATED", "UNKNOWN_NODE", "UNKNOWN_GROUP" -> NOT_FOUND;
             case "TOPIC_EXISTS",
                     "FENCED",
@@ -49,6 +52,7 @@ public final class ExitCode {
                     "NO_LEADER",
                     "LEADERSHIP_LOST",
                     "OVERLOADED",
+                    "QUOTA_EXCEEDED",
                     "DISK_FULL",
                     "SHUTTING_DOWN",
                     "REPLICA_FAILED",

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.cluster;
 
-import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
-import io.quorate.cli.base.NodeChannel;
+import io.quorate.client.ClientConfig;
+import io.quorate.client.grpc.DirectChannels;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.ClusterServiceGrpc.ClusterServiceStub;
 import io.quorate.v1.ConsumerGroup;
@@ -16,7 +16,11 @@ import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
 import io.quorate.v1.ListGroupsRequest;
 import io.quorate.v1.ListGroupsResponse;
+import io.quorate.v1.ListUsersRequest;
+import io.quorate.v1.ListUsersResponse;
 import io.quorate.v1.Node;
+import io.quorate.v1.SecurityServiceGrpc;
+import io.quorate.v1.User;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -25,9 +29,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * Asks each node for its own view. Does not use the client library: its routing, retries and caches would hide the
@@ -37,7 +43,13 @@ public final class ClusterProbe implements AutoCloseable {
     /** After the first answer, the other nodes have this long. */
     private static final long OTHERS_NANOS = 1_000_000_000L;
 
-    private final Map<String, ManagedChannel> channels = new TreeMap<>();
+    private final DirectChannels channels;
+    private Optional<CliException> refusal = Optional.empty();
+
+    /** @param config only its TLS and credentials are used */
+    public ClusterProbe(ClientConfig config) {
+        this.channels = new DirectChannels(config);
+    }
 
     /**
      * Asks all nodes at these addresses at once, and returns their answers by node id. Nodes that do not answer in time
@@ -80,13 +92,27 @@ public final class ClusterProbe implements AutoCloseable {
                 .toList();
     }
 
+    /** As {@link #groups}, for users. */
+    public List<String> users(Collection<String> addresses, Duration patience) {
+        List<ListUsersResponse> answers =
+                askEach(addresses, patience, (stub, result) -> SecurityServiceGrpc.newStub(stub.getChannel())
+                        .withDeadline(stub.getCallOptions().getDeadline())
+                        .listUsers(ListUsersRequest.getDefaultInstance(), result));
+        return answers.stream()
+                .limit(1)
+                .flatMap(answer -> answer.getUsersList().stream())
+                .map(User::getName)
+                .toList();
+    }
+
     private <T> List<T> askEach(
             Collection<String> addresses, Duration patience, BiConsumer<ClusterServiceStub, StreamObserver<T>> call) {
         BlockingQueue<Optional<T>> results = new LinkedBlockingQueue<>();
+        Map<String, Throwable> errors = new ConcurrentHashMap<>();
         for (String address : addresses) {
-            ClusterServiceStub stub = ClusterServiceGrpc.newStub(channel(address))
+            ClusterServiceStub stub = ClusterServiceGrpc.newStub(channels.to(address))
                     .withDeadlineAfter(patience.toNanos(), TimeUnit.NANOSECONDS);
-            call.accept(stub, new Result<>(results));
+            call.accept(stub, new Result<>(results, error -> errors.put(address, error)));
         }
         List<T> answers = new ArrayList<>();
         long deadline = System.nanoTime() + patience.toNanos();
@@ -99,7 +125,23 @@ public final class ClusterProbe implements AutoCloseable {
                 answers.add(result.get());
             }
         }
+        refusal = answers.isEmpty() ? refusalAmong(errors) : Optional.empty();
         return answers;
+    }
+
+    private static Optional<CliException> refusalAmong(Map<String, Throwable> errors) {
+        return new TreeMap<>(errors)
+                .entrySet().stream()
+                        .map(error -> CliException.of(DirectChannels.exception(error.getKey(), error.getValue())))
+                        .filter(CliException::isAboutCaller)
+                        .findFirst();
+    }
+
+    /** @throws CliException if the last question got no answer, and a node has refused this caller */
+    public void checkNotRefused() {
+        if (refusal.isPresent()) {
+            throw refusal.get();
+        }
     }
 
     /**
@@ -118,6 +160,7 @@ public final class ClusterProbe implements AutoCloseable {
      */
     public Map<Integer, DescribeClusterResponse> answers(List<String> bootstrap, Duration patience) {
         Map<Integer, DescribeClusterResponse> answers = ask(bootstrap, patience);
+        checkNotRefused();
         if (answers.isEmpty()) {
             throw new CliException(
                     ExitCode.UNAVAILABLE,
@@ -125,6 +168,19 @@ public final class ClusterProbe implements AutoCloseable {
                     "no node answers at " + String.join(", ", bootstrap),
                     "is the cluster running? quorate dev starts one here, --bootstrap names another",
                     null);
+        }
+        if (answers.values().stream()
+                .allMatch(answer -> answer.getSecurity().getTlsMode().isEmpty())) {
+            // The nodes are older, or have left out all that this user may not see, which would look like an outage.
+            // Events need the same right, and their refusal names it.
+            events(
+                    bootstrap,
+                    ListEventsRequest.newBuilder()
+                            .setRecentOnly(true)
+                            .setLimit(1)
+                            .build(),
+                    patience);
+            checkNotRefused();
         }
         List<String> others = new ArrayList<>();
         for (Node node : answers.values().iterator().next().getNodesList()) {
@@ -139,11 +195,7 @@ public final class ClusterProbe implements AutoCloseable {
 
     @Override
     public void close() {
-        channels.values().forEach(ManagedChannel::shutdownNow);
-    }
-
-    private ManagedChannel channel(String address) {
-        return channels.computeIfAbsent(address, NodeChannel::to);
+        channels.close();
     }
 
     /** Waits for the next result. Empty if that node did not answer, or if the time is up. */
@@ -158,7 +210,8 @@ public final class ClusterProbe implements AutoCloseable {
     }
 
     /** Puts one answer into the queue; an empty one if the node failed. */
-    private record Result<T>(BlockingQueue<Optional<T>> results) implements StreamObserver<T> {
+    private record Result<T>(BlockingQueue<Optional<T>> results, Consumer<Throwable> errors)
+            implements StreamObserver<T> {
         @Override
         public void onNext(T answer) {
             results.add(Optional.of(answer));
@@ -166,6 +219,7 @@ public final class ClusterProbe implements AutoCloseable {
 
         @Override
         public void onError(Throwable down) {
+            errors.accept(down);
             results.add(Optional.empty()); // down, or too slow: callers treat both alike
         }
 

@@ -1,24 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.cluster;
 
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
+import io.quorate.cli.base.Access;
+import io.quorate.cli.base.AccessOptions;
 import io.quorate.cli.base.Bootstrap;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.LoopbackPorts;
-import io.quorate.cli.base.NodeChannel;
 import io.quorate.cli.base.Verb;
+import io.quorate.client.ClientConfig;
+import io.quorate.client.grpc.DirectChannels;
 import io.quorate.node.config.HostPort;
 import io.quorate.v1.LogServiceGrpc;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -28,7 +32,8 @@ import picocli.CommandLine.Parameters;
         header = "Ask one node whether it is ready for clients.",
         description = {
             "For health checks of containers and service managers. For the whole cluster, use quorate cluster status.",
-            "Exit code 0 if the node is ready, 3 if it is up but not ready, 6 if it does not answer."
+            "Exit code 0 if the node is ready, 3 if it is up but not ready, 6 if it does not answer.",
+            "It needs no login. Exit code 7 if TLS fails."
         })
 public final class HealthVerb extends Verb {
     private static final String LISTEN_KEY = "QUORATE_CLIENT_LISTEN";
@@ -48,14 +53,26 @@ public final class HealthVerb extends Verb {
             description = "Default: ${DEFAULT-VALUE}.")
     private Duration timeout;
 
+    @Option(
+            names = "--context",
+            paramLabel = "CONTEXT",
+            description = "Use the TLS settings of this context, and by default its first node.")
+    private @Nullable String contextName;
+
+    @ArgGroup(validate = false, heading = AccessOptions.HEADING)
+    private AccessOptions access = new AccessOptions();
+
     public HealthVerb(CliContext context) {
         super(context);
     }
 
     @Override
     public Integer call() {
-        String node = Bootstrap.parse(address == null ? ownAddress() : address).get(0);
-        ServingStatus status = ask(node);
+        boolean own = address == null && contextName == null;
+        Bootstrap cluster = Bootstrap.resolve(own ? ownAddress() : address, contextName, context);
+        String node = cluster.addresses().get(0);
+        Access settings = access.access(context).over(cluster.access()).over(own ? ownTls() : Access.NONE);
+        ServingStatus status = ask(node, settings.withoutLogin().configFor(List.of(node)));
         if (status != ServingStatus.SERVING) {
             terminal().println(node + " is up but not ready: it knows no leader, or is shutting down");
             return ExitCode.UNHEALTHY;
@@ -75,16 +92,29 @@ public final class HealthVerb extends Verb {
         return address.isWildcard() ? LoopbackPorts.HOST + ":" + address.port() : address.toString();
     }
 
-    private ServingStatus ask(String node) {
-        ManagedChannel channel = NodeChannel.to(node);
-        try {
-            return HealthGrpc.newBlockingStub(channel)
+    /** A health check in a container has the variables of its node. The node's certificate has its advertised name. */
+    private Access ownTls() {
+        if (!context.variable("QUORATE_TLS_MODE").orElse("").strip().equalsIgnoreCase("require")) {
+            return Access.NONE;
+        }
+        return Access.NONE
+                .with(Access.Key.CA_FILE, context.environment().get("QUORATE_TLS_CA_FILE"))
+                .with(Access.Key.SERVER_NAME, context.environment().get("QUORATE_CLIENT_ADVERTISE"));
+    }
+
+    private ServingStatus ask(String node, ClientConfig config) {
+        try (DirectChannels channels = new DirectChannels(config)) {
+            return HealthGrpc.newBlockingStub(channels.to(node))
                     .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
                     .check(HealthCheckRequest.newBuilder()
                             .setService(LogServiceGrpc.SERVICE_NAME)
                             .build())
                     .getStatus();
         } catch (StatusRuntimeException e) {
+            CliException error = CliException.of(DirectChannels.exception(node, e));
+            if (error.isAboutCaller()) {
+                throw error;
+            }
             throw new CliException(
                     ExitCode.UNAVAILABLE,
                     "UNAVAILABLE",
@@ -96,8 +126,6 @@ public final class HealthVerb extends Verb {
                             ? "is that its port for peers?"
                             : "is the node running?",
                     e);
-        } finally {
-            channel.shutdownNow();
         }
     }
 }

@@ -10,7 +10,9 @@ import io.quorate.cli.output.Json;
 import io.quorate.cli.output.OutputFormat;
 import io.quorate.cli.output.Table;
 import io.quorate.cli.output.TableOutput;
+import io.quorate.v1.DescribeClusterResponse;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -33,21 +35,27 @@ final class StatusVerb extends ClientVerb {
 
     @Override
     public Integer call() {
-        ClusterSnapshot cluster;
-        try (ClusterProbe probe = new ClusterProbe()) {
-            cluster = probe.snapshot(bootstrap().addresses(), timeout());
+        Collection<DescribeClusterResponse> answers;
+        try (ClusterProbe probe = new ClusterProbe(clientConfig())) {
+            answers = probe.answers(bootstrap().addresses(), timeout()).values();
         }
+        ClusterSnapshot cluster = ClusterSnapshot.of(answers);
+        List<String> warnings = SecurityWarnings.of(answers);
         Health health = Health.of(cluster);
         OutputFormat chosen = output.format(terminal());
         if (chosen == OutputFormat.JSON) {
-            terminal().println(Json.write(json(cluster, health)));
+            Map<String, Object> json = json(cluster, health);
+            json.put("warnings", warnings);
+            terminal().println(Json.write(json));
         } else {
-            printTables(chosen, cluster, health);
+            printTables(chosen, cluster);
+            SecurityWarnings.print(terminal(), warnings);
+            terminal().say(health.sentence());
         }
         return health.level() == Health.Level.HEALTHY ? ExitCode.OK : ExitCode.UNHEALTHY;
     }
 
-    private void printTables(OutputFormat chosen, ClusterSnapshot cluster, Health health) {
+    private void printTables(OutputFormat chosen, ClusterSnapshot cluster) {
         GroupView metadata = cluster.metadata();
         terminal()
                 .println("cluster " + cluster.clusterId() + " · quorate " + cluster.version() + " · metadata "
@@ -62,7 +70,6 @@ final class StatusVerb extends ClientVerb {
         terminal().println("");
         cluster.upgrade().describe(cluster.nodes()).ifPresent(terminal()::say);
         ClockText.leap(cluster.nodes()).ifPresent(terminal()::say);
-        terminal().say(health.sentence());
     }
 
     private static Table nodeTable(ClusterSnapshot cluster) {

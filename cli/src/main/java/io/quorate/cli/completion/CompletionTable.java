@@ -54,6 +54,9 @@ final class CompletionTable {
     private static String options(CommandLine verb) {
         List<String> options = new ArrayList<>();
         for (OptionSpec option : verb.getCommandSpec().options()) {
+            if (option.negatable()) {
+                options.add("--no-" + option.longestName().substring(2));
+            }
             for (String name : option.names()) {
                 options.add(option.arity().max() == 0 ? name : name + "=" + kinds(option));
             }
@@ -78,7 +81,7 @@ final class CompletionTable {
             argument.completionCandidates().forEach(candidate -> kinds.add(candidate.toLowerCase(Locale.ROOT)));
         }
         for (String part : argument.paramLabel().split("\\|")) {
-            if (part.matches("[a-z-]+|FILE|DIR|TOPIC|NODE|GROUP")) {
+            if (part.matches("[a-z-]+|FILE|DIR|TOPIC|NODE|GROUP|USER|CONTEXT")) {
                 kinds.add(part);
             } else if (part.startsWith("TOPIC/") || part.startsWith("TOPIC[/")) {
                 kinds.add("PARTITION");

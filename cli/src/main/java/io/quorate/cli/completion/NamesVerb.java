@@ -4,11 +4,11 @@ package io.quorate.cli.completion;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
+import io.quorate.cli.base.Contexts;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.cli.cluster.ClusterSnapshot;
 import io.quorate.cli.cluster.ClusterSnapshot.GroupView;
-import io.quorate.node.api.GroupApi;
 import io.quorate.v1.DescribeClusterResponse;
 import java.time.Duration;
 import java.util.Collection;
@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "names",
         hidden = true,
-        header = "Print the topics, partitions, nodes or groups that begin with a text.")
+        header = "Print the topics, partitions, nodes, groups, users or contexts that begin with a text.")
 public final class NamesVerb extends ClientVerb {
     /** The time limit if nodes hang. On a busy machine even the first call of a JVM takes more than a second. */
     private static final Duration PATIENCE = Duration.ofSeconds(3);
@@ -32,7 +32,9 @@ public final class NamesVerb extends ClientVerb {
         TOPIC,
         PARTITION,
         NODE,
-        GROUP
+        GROUP,
+        USER,
+        CONTEXT
     }
 
     @SuppressWarnings("NullAway.Init") // picocli requires a value
@@ -49,15 +51,27 @@ public final class NamesVerb extends ClientVerb {
 
     @Override
     public Integer call() {
-        try (ClusterProbe probe = new ClusterProbe()) {
-            names(probe).filter(name -> name.startsWith(typed)).distinct().forEach(terminal()::println);
+        try {
+            names().filter(name -> name.startsWith(typed)).distinct().forEach(terminal()::println);
         } catch (CliException e) {
-            // The value of --bootstrap is not an address, perhaps not yet: the user is still typing.
+            // The address or the login is not complete, perhaps not yet: the user is still typing.
         }
         return ExitCode.OK;
     }
 
+    private Stream<String> names() {
+        if (kind == Kind.CONTEXT) {
+            return Contexts.read(context).all().stream().map(Contexts.Named::name);
+        }
+        try (ClusterProbe probe = new ClusterProbe(clientConfig())) {
+            return names(probe);
+        }
+    }
+
     private Stream<String> names(ClusterProbe probe) {
+        if (kind == Kind.USER) {
+            return probe.users(bootstrap().addresses(), PATIENCE).stream();
+        }
         if (kind == Kind.GROUP) {
             return probe.groups(bootstrap().addresses(), PATIENCE).stream();
         }
@@ -74,7 +88,7 @@ public final class NamesVerb extends ClientVerb {
         }
         boolean numbers = kind == Kind.PARTITION && typed.contains("/");
         return cluster.partitions().stream()
-                .filter(partition -> !typed.isEmpty() || !partition.topic().equals(GroupApi.TOPIC))
+                .filter(partition -> !typed.isEmpty() || !partition.topic().startsWith("@"))
                 .map(numbers ? GroupView::name : GroupView::topic);
     }
 }

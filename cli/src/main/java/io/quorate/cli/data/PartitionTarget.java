@@ -4,6 +4,7 @@ package io.quorate.cli.data;
 import io.quorate.cli.base.CliException;
 import io.quorate.client.QuorateClient;
 import io.quorate.node.api.GroupApi;
+import io.quorate.node.security.AuditEvent;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
@@ -15,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * {@code orders/3@1200}.
  */
 public record PartitionTarget(String topic, OptionalInt partition, OptionalLong offset) {
+    private static final String INTERNAL = GroupApi.TOPIC + "|" + AuditEvent.TOPIC;
     private static final Pattern FORM =
-            Pattern.compile("(" + GroupApi.TOPIC + "|[^/@]+)(?:/([0-9]{1,9}))?(?:@([0-9]{1,18}))?");
+            Pattern.compile("(" + INTERNAL + "|[^/@]+)(?:/([0-9]{1,9}))?(?:@([0-9]{1,18}))?");
 
     /** @throws CliException if the text does not have this form; the cluster checks whether the topic exists */
     public static PartitionTarget parse(String text) {
@@ -30,6 +32,11 @@ public record PartitionTarget(String topic, OptionalInt partition, OptionalLong 
                 matcher.group(1),
                 matcher.group(2) == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(matcher.group(2))),
                 matcher.group(3) == null ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(matcher.group(3))));
+    }
+
+    /** Whether the text names an internal topic, or a place in one. */
+    public static boolean isInternal(String text) {
+        return text.matches("(" + INTERNAL + ")([/@].*)?");
     }
 
     /** As {@link #parse}, for verbs that take no offset. */

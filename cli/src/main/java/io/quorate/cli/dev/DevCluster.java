@@ -12,6 +12,7 @@ import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.cli.cluster.ClusterSnapshot;
 import io.quorate.cli.cluster.Health;
 import io.quorate.cli.dev.StartOptions.TopicPlan;
+import io.quorate.cli.local.DevKeys;
 import io.quorate.cli.local.DevState;
 import io.quorate.cli.output.Table;
 import io.quorate.cli.output.Terminal;
@@ -26,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
@@ -72,7 +74,7 @@ final class DevCluster {
         say("Quorate " + Version.current() + " · " + options.nodes + (options.nodes == 1 ? " node" : " nodes")
                 + " · data " + shownDirectory
                 + (options.ephemeral ? ", gone when it stops" : " (--ephemeral to forget)"));
-        try (ClusterProbe probe = new ClusterProbe()) {
+        try (ClusterProbe probe = new ClusterProbe(supervisor.clientConfig())) {
             supervisor.startAll();
             ClusterSnapshot cluster = awaitReady(supervisor, probe);
             printReady(supervisor, cluster, System.nanoTime() - begin);
@@ -97,7 +99,8 @@ final class DevCluster {
         DevPlan plan = new DevPlan(
                 clusterId,
                 DevPlan.members(options.nodes, options.port, options.peerPort(), options.httpPort()),
-                settings);
+                settings,
+                DevTls.prepare(home, clusterId, options));
         List<NodeProcess> nodes = new ArrayList<>();
         for (DevPlan.Member member : plan.members()) {
             nodes.add(new NodeProcess(
@@ -123,7 +126,7 @@ final class DevCluster {
             boolean allMet = answers.size() == addresses.size()
                     && answers.values().stream().allMatch(answer -> seesAll(answer, answers.keySet()));
             if (!topicsMade && allMet && hasMetadataLeader(answers)) {
-                topicsMade = createTopics(addresses, deadline);
+                topicsMade = createTopics(supervisor.clientConfig(), deadline);
                 healthDeadline = System.nanoTime() + HEALTH_LIMIT.toNanos();
             } else if (topicsMade && allMet) {
                 ClusterSnapshot cluster = ClusterSnapshot.of(answers.values());
@@ -136,6 +139,7 @@ final class DevCluster {
                 if (!answers.isEmpty()) {
                     return ClusterSnapshot.of(answers.values());
                 }
+                probe.checkNotRefused();
                 throw new CliException(
                         ExitCode.UNAVAILABLE,
                         "NOT_READY",
@@ -179,8 +183,8 @@ final class DevCluster {
      * Creates the topics. Returns whether all of them exist; if not, because of busy nodes or a change of leader, it
      * can be called again.
      */
-    private boolean createTopics(List<String> addresses, long deadline) {
-        try (QuorateClient client = QuorateClient.connect(ClientConfig.of(addresses))) {
+    private boolean createTopics(ClientConfig config, long deadline) {
+        try (QuorateClient client = QuorateClient.connect(config)) {
             for (TopicPlan topic : options.topicPlans()) {
                 try {
                     client.admin().createTopic(topic.name(), topic.partitions(), 0);
@@ -226,12 +230,20 @@ final class DevCluster {
         }
         String topic = options.topicPlans().get(0).name();
         boolean needsFlag = !shownDirectory.normalize().equals(Path.of(DevState.DEFAULT_DIRECTORY));
+        Optional<DevKeys> keys = supervisor
+                .keys()
+                .map(files ->
+                        new DevKeys(shownDirectory.resolve(directory.root().relativize(files.directory()))));
+        keys.ifPresent(files -> say("tls      required, with a login; the files of the authority and of admin are in "
+                + files.directory()));
         String where = needsFlag
-                ? "export QUORATE_BOOTSTRAP=" + String.join(",", supervisor.clientAddresses()) + "\n         "
+                ? "export QUORATE_BOOTSTRAP=" + String.join(",", supervisor.clientAddresses())
+                        + keys.map(DevTls::variables).orElse("") + "\n         "
                 : "";
         say("http     " + String.join(", ", supervisor.httpAddresses()));
         say("try      " + where + "echo hello | quorate append " + topic + "\n         quorate read " + topic
-                + "\n         curl " + supervisor.httpAddresses().get(0) + "/v1/topics/" + topic
+                + "\n         curl " + keys.map(DevTls::curlArguments).orElse("")
+                + supervisor.httpAddresses().get(0) + "/v1/topics/" + topic
                 + "\n         quorate dev kill leader" + (needsFlag ? " --dir " + shownDirectory : ""));
         say("Ctrl-C stops all nodes");
     }

@@ -25,7 +25,7 @@ import java.util.Optional;
  * dev.lock             held by the process that started it
  * restart-N            asks that process to start node N again
  * logs/node-N.log      the output of node N
- * data/ or ephemeral/  cluster.txt (id, number of nodes), node-N.yaml, node-N/ (its data)
+ * data/ or ephemeral/  cluster.txt (id, number of nodes), node-N.yaml, node-N/ (its data), tls/ (with --tls)
  * </pre>
  */
 record DevDirectory(Path root) {

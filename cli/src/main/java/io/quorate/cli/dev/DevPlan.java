@@ -2,6 +2,7 @@
 package io.quorate.cli.dev;
 
 import io.quorate.cli.base.LoopbackPorts;
+import io.quorate.cli.local.DevKeys;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -9,14 +10,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
  * The addresses and configuration of the nodes of a dev cluster. All of them listen on the loopback interface only.
  *
  * @param members in the order of their ids
+ * @param keys    empty without TLS
  */
-record DevPlan(String clusterId, List<Member> members, Map<String, String> settings) {
+record DevPlan(String clusterId, List<Member> members, Map<String, String> settings, Optional<DevKeys> keys) {
     record Member(int id, int clientPort, int peerPort, int httpPort) {
         String clientAddress() {
             return LoopbackPorts.HOST + ":" + clientPort;
@@ -65,6 +68,7 @@ record DevPlan(String clusterId, List<Member> members, Map<String, String> setti
     /** Writes the node's configuration and returns the file. */
     Path writeConfig(Path home, Member member) {
         Map<String, String> values = new TreeMap<>(settings);
+        keys.ifPresent(files -> DevTls.settings(files, member.id()).forEach(values::putIfAbsent));
         values.put("http.listen", httpAddress(member.id()));
         values.put("cluster.id", clusterId);
         values.put("node.id", String.valueOf(member.id()));

@@ -36,7 +36,7 @@ final class DevStatusVerb extends RunningDevVerb {
     public Integer call() {
         DevState state = directory().running();
         Optional<ClusterSnapshot> cluster;
-        try (ClusterProbe probe = new ClusterProbe()) {
+        try (ClusterProbe probe = probe(state)) {
             Map<Integer, DescribeClusterResponse> answers = probe.ask(state.clientAddresses(), PATIENCE);
             cluster = answers.isEmpty() ? Optional.empty() : Optional.of(ClusterSnapshot.of(answers.values()));
         }

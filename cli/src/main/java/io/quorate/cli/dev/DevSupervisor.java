@@ -5,14 +5,17 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.local.DevKeys;
 import io.quorate.cli.local.DevState;
 import io.quorate.cli.local.ProcessRef;
+import io.quorate.client.ClientConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -46,7 +49,7 @@ final class DevSupervisor {
                 .map(member ->
                         new DevState.Node(member.id(), member.clientAddress(), member.peerAddress(), ProcessRef.NONE))
                 .toList();
-        state = new DevState(plan.clusterId(), ProcessRef.of(ProcessHandle.current()), stopped);
+        state = new DevState(plan.clusterId(), ProcessRef.of(ProcessHandle.current()), stopped, plan.keys());
     }
 
     synchronized void startAll() {
@@ -63,6 +66,14 @@ final class DevSupervisor {
 
     List<String> clientAddresses() {
         return plan.members().stream().map(DevPlan.Member::clientAddress).toList();
+    }
+
+    Optional<DevKeys> keys() {
+        return plan.keys();
+    }
+
+    ClientConfig clientConfig() {
+        return DevTls.asAdmin(keys(), clientAddresses());
     }
 
     List<String> httpAddresses() {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.dev;
 
-import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
-import io.quorate.cli.base.NodeChannel;
 import io.quorate.cli.local.DevState;
+import io.quorate.client.ClientConfig;
+import io.quorate.client.grpc.DirectChannels;
 import io.quorate.internal.v1.FaultServiceGrpc;
 import io.quorate.internal.v1.SetIsolationRequest;
 import java.util.ArrayList;
@@ -39,15 +39,14 @@ final class Isolation {
                     cut.add(peer.id());
                 }
             }
-            tell(node, cut);
+            tell(node, cut, DevTls.asNode(state.keys(), node));
         }
         return unreached;
     }
 
-    private static void tell(DevState.Node node, List<Integer> cut) {
-        ManagedChannel channel = NodeChannel.to(node.peerAddress());
-        try {
-            FaultServiceGrpc.newBlockingStub(channel)
+    private static void tell(DevState.Node node, List<Integer> cut, ClientConfig config) {
+        try (DirectChannels channels = new DirectChannels(config)) {
+            FaultServiceGrpc.newBlockingStub(channels.to(node.peerAddress()))
                     .withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
                     .setIsolation(
                             SetIsolationRequest.newBuilder().addAllCutPeers(cut).build());
@@ -59,8 +58,6 @@ final class Isolation {
                             + e.getStatus().getCode() + " " + e.getStatus().getDescription(),
                     "quorate dev status shows the nodes",
                     e);
-        } finally {
-            channel.shutdownNow();
         }
     }
 }

@@ -60,7 +60,7 @@ final class KillVerb extends RunningDevVerb {
     @Override
     public Integer call() {
         DevState state = directory().running();
-        try (ClusterProbe probe = new ClusterProbe()) {
+        try (ClusterProbe probe = probe(state)) {
             List<GroupView> groups = ask(state, probe);
             for (int tries = 1; tries < TRIES && silent > 0 && isLeaderUnknown(groups); tries++) {
                 groups = ask(state, probe);

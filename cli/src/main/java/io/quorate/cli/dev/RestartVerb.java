@@ -55,7 +55,7 @@ final class RestartVerb extends RunningDevVerb {
         }
         long deadline = begin + LIMIT.toNanos();
         ProcessRef process = awaitProcess(directory, before, deadline);
-        try (ClusterProbe probe = new ClusterProbe()) {
+        try (ClusterProbe probe = probe(state)) {
             while (!probe.ask(List.of(before.clientAddress()), PATIENCE).containsKey(id)) {
                 checkDeadline(deadline, "does not answer");
                 if (!process.isAlive()) {

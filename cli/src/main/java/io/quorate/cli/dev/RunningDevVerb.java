@@ -5,6 +5,7 @@ import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.Verb;
+import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.cli.local.DevState;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.OutputFormat;
@@ -51,6 +52,10 @@ abstract class RunningDevVerb extends Verb {
         } else {
             sentences.forEach(terminal()::say);
         }
+    }
+
+    static ClusterProbe probe(DevState state) {
+        return new ClusterProbe(DevTls.asAdmin(state.keys(), state.clientAddresses()));
     }
 
     static double millis(long nanos) {

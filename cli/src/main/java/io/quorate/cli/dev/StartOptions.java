@@ -36,6 +36,12 @@ final class StartOptions {
     boolean ephemeral;
 
     @Option(
+            names = "--tls",
+            description =
+                    "Require TLS and a login, with a private authority and the user admin. The data keeps this setting.")
+    boolean tls;
+
+    @Option(
             names = {"-p", "--port"},
             paramLabel = "PORT",
             defaultValue = "7400",

@@ -126,7 +126,7 @@ public final class EventsVerb extends ClientVerb {
     }
 
     private void askNodes(Optional<PartitionTarget> wanted, long sinceMillis) {
-        try (ClusterProbe probe = new ClusterProbe()) {
+        try (ClusterProbe probe = new ClusterProbe(clientConfig())) {
             Map<Integer, String> addresses = addresses(probe);
             ListEventsRequest.Builder request =
                     ListEventsRequest.newBuilder().setLimit(limit).setSinceMs(sinceMillis);
@@ -137,6 +137,7 @@ public final class EventsVerb extends ClientVerb {
             Map<Integer, Long> seen = new TreeMap<>();
             List<Located> first = ask(probe, addresses, request, seen);
             if (seen.isEmpty()) {
+
                 throw wanted.isPresent() ? unknown(wanted.get()) : noAnswer();
             }
             EventPrinter printer = printer();
@@ -185,6 +186,7 @@ public final class EventsVerb extends ClientVerb {
             request.setAfterSequence(seen.getOrDefault(id, 0L));
             ListEventsResponse answer =
                     probe.events(List.of(address), request.build(), PATIENCE).get(id);
+            probe.checkNotRefused();
             if (answer != null) {
                 seen.put(id, answer.getLastSequence());
                 answer.getEventsList().forEach(event -> events.add(new Located(id, event)));

@@ -6,18 +6,25 @@ import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.cluster.ClusterProbe;
+import io.quorate.cli.cluster.SecurityWarnings;
 import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TextOutput;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
+import io.quorate.client.security.Operation;
+import io.quorate.client.security.Resource;
+import io.quorate.client.security.SecurityAdmin;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
+import io.quorate.v1.SecurityMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -26,10 +33,11 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "explain",
-        header = "Explain why a topic is not served, a replica lags, or a group makes no progress.",
+        header = "Explain why a topic is not served, a replica lags, a group stalls, or a user is refused.",
         description = {
             "Asks every node for its view and its recent events. Prints each problem with its evidence and its remedy.",
-            "Exit code 0 if there is no problem, 3 if there is one, 4 if there is no such topic or group, 6 if no node answers."
+            "Exit code 0 if there is no problem, 3 if there is one, 4 if there is no such topic or group, 6 if no node answers.",
+            "Exit code 7 if the cluster refuses this command itself."
         })
 public final class ExplainVerb extends ClientVerb {
     /** A running node sends its events in milliseconds. */
@@ -46,8 +54,23 @@ public final class ExplainVerb extends ClientVerb {
             description = "The consumer group to explain, instead of a topic.")
     private @Nullable String group;
 
+    @Option(
+            names = "--as",
+            paramLabel = "USER",
+            description = "Explain the rights of this user: on the topic, on the group, or else on the cluster.")
+    private @Nullable String user;
+
+    @Option(
+            names = "--operation",
+            paramLabel = "OPERATION",
+            description = "Explain the right to read, write, create, delete, alter or describe.")
+    private @Nullable Operation operation;
+
     @Mixin
     private final TextOutput output = new TextOutput();
+
+    /** From the nodes, once they have been asked. */
+    private List<String> warnings = List.of();
 
     public ExplainVerb(CliContext context) {
         super(context);
@@ -55,26 +78,86 @@ public final class ExplainVerb extends ClientVerb {
 
     @Override
     public Integer call() {
-        if (target != null && group == null) {
-            PartitionTarget wanted = PartitionTarget.parseWithoutOffset(target);
-            return report("topic", wanted.topic(), TopicDiagnosis.of(evidence(), wanted.topic(), wanted.partition()));
+        boolean aboutRights = user != null || operation != null;
+        if (target != null && group != null || target == null && group == null && !aboutRights) {
+            throw CliException.usage(
+                    "name either a topic or a group",
+                    "for example quorate explain orders, or quorate explain --group billing");
         }
-        if (group != null && target == null) {
-            Evidence evidence = evidence();
-            try (QuorateClient client = connect()) {
-                return report("group", group, new GroupInquiry(client, evidence, group).explain());
-            }
+        try {
+            return report(aboutRights ? List.of(rights()) : diagnose());
+        } catch (QuorateException e) {
+            return reportRefusal(CliException.of(e));
+        } catch (CliException e) {
+            return reportRefusal(e);
         }
-        throw CliException.usage(
-                "name either a topic or a group",
-                "for example quorate explain orders, or quorate explain --group billing");
     }
 
-    private int report(String kind, String name, List<Explanation> explanations) {
+    private Resource resource() {
+        if (target != null) {
+            return Resource.topic(PartitionTarget.parseWithoutOffset(target).topic());
+        }
+        return group != null ? Resource.group(group) : Resource.CLUSTER;
+    }
+
+    private List<Explanation> diagnose() {
+        String name = resource().name();
+        Evidence evidence = evidence();
+        warnings = SecurityWarnings.of(evidence.answers().values());
+        if (target == null) {
+            try (QuorateClient client = connect()) {
+                return new GroupInquiry(client, evidence, name).explain();
+            }
+        }
+        boolean closed = evidence.answers().values().stream()
+                .anyMatch(answer -> answer.getSecurity().getMode() == SecurityMode.SECURITY_MODE_ON);
+        if (closed && evidence.topic(name).isEmpty()) {
+            // The nodes leave out the topics that this user may not describe.
+            Explanation rights = rights();
+            if (!rights.isWell()) {
+                return List.of(rights);
+            }
+        }
+        return TopicDiagnosis.of(evidence, name, PartitionTarget.parse(target).partition());
+    }
+
+    private Explanation rights() {
+        try (QuorateClient client = connect()) {
+            return AccessDiagnosis.ofRights(
+                    client.security(),
+                    user == null ? SecurityAdmin.CALLER : user,
+                    resource(),
+                    Optional.ofNullable(operation));
+        }
+    }
+
+    private int reportRefusal(CliException refusal) {
+        if (!refusal.isAboutCaller()) {
+            throw refusal;
+        }
+        Explanation refused = AccessDiagnosis.ofRefusal(refusal);
+        // Every user may ask about its own rights.
+        report(
+                refusal.reason().equals("PERMISSION_DENIED") && user == null
+                        ? List.of(rights(), refused)
+                        : List.of(refused));
+        return refusal.exitCode();
+    }
+
+    private int report(List<Explanation> explanations) {
         if (output.isJson()) {
-            terminal().println(Json.write(Json.object(kind, name, "explanations", json(explanations))));
+            Resource subject = resource();
+            terminal()
+                    .println(Json.write(Json.object(
+                            subject.kind().toString(),
+                            subject.name(),
+                            "explanations",
+                            json(explanations),
+                            "warnings",
+                            warnings)));
         } else {
             explanations.forEach(this::print);
+            SecurityWarnings.print(terminal(), warnings);
         }
         if (explanations.stream().anyMatch(Explanation::isUnknown)) {
             return ExitCode.NOT_FOUND;
@@ -83,7 +166,7 @@ public final class ExplainVerb extends ClientVerb {
     }
 
     private Evidence evidence() {
-        try (ClusterProbe probe = new ClusterProbe()) {
+        try (ClusterProbe probe = new ClusterProbe(clientConfig())) {
             Map<Integer, DescribeClusterResponse> answers =
                     probe.answers(bootstrap().addresses(), timeout());
             List<String> addresses = new ArrayList<>();

@@ -59,7 +59,14 @@ record Finding(Cause cause, Severity severity, String sentence, List<String> evi
         PARTITION_WITHOUT_OWNER,
         PARTITION_UNAVAILABLE,
         OFFSET_TRIMMED,
-        OFFSET_BEYOND_END
+        OFFSET_BEYOND_END,
+        TLS_FAILED,
+        UNAUTHENTICATED,
+        PERMISSION_DENIED,
+        QUOTA_EXCEEDED,
+        RIGHT_GRANTED,
+        RIGHT_MISSING,
+        RIGHT_DENIED
     }
 
     Finding {

@@ -21,8 +21,9 @@ import java.util.function.Predicate;
  *
  * @param supervisor the process that started the nodes
  * @param nodes      in the order of their ids
+ * @param keys       empty without TLS
  */
-public record DevState(String clusterId, ProcessRef supervisor, List<Node> nodes) {
+public record DevState(String clusterId, ProcessRef supervisor, List<Node> nodes, Optional<DevKeys> keys) {
     /** The default directory of a dev cluster, in the working directory. */
     public static final String DEFAULT_DIRECTORY = "quorate-dev";
 
@@ -47,6 +48,11 @@ public record DevState(String clusterId, ProcessRef supervisor, List<Node> nodes
         nodes = List.copyOf(nodes);
     }
 
+    /** Without TLS. */
+    public DevState(String clusterId, ProcessRef supervisor, List<Node> nodes) {
+        this(clusterId, supervisor, nodes, Optional.empty());
+    }
+
     /** Whether any of its processes is alive. */
     public boolean isRunning() {
         return supervisor.isAlive() || nodes.stream().anyMatch(Node::isAlive);
@@ -68,7 +74,7 @@ public record DevState(String clusterId, ProcessRef supervisor, List<Node> nodes
     public DevState with(Node changed) {
         List<Node> newNodes = new ArrayList<>(nodes);
         newNodes.replaceAll(node -> node.id() == changed.id() ? changed : node);
-        return new DevState(clusterId, supervisor, newNodes);
+        return new DevState(clusterId, supervisor, newNodes, keys);
     }
 
     public void write(Path directory) {
@@ -76,6 +82,7 @@ public record DevState(String clusterId, ProcessRef supervisor, List<Node> nodes
         line(text, "cluster.id", clusterId);
         line(text, "supervisor.pid", supervisor.pid());
         line(text, "supervisor.start.ms", supervisor.startMillis());
+        keys.ifPresent(files -> line(text, "tls.dir", directory.relativize(files.directory())));
         line(text, "nodes", nodes.size());
         for (Node node : nodes) {
             String prefix = "node." + node.id() + ".";
@@ -143,7 +150,10 @@ public record DevState(String clusterId, ProcessRef supervisor, List<Node> nodes
                 text(file, properties, "cluster.id"),
                 new ProcessRef(
                         number(file, properties, "supervisor.pid"), number(file, properties, "supervisor.start.ms")),
-                nodes);
+                nodes,
+                Optional.ofNullable(properties.getProperty("tls.dir"))
+                        .map(file::resolveSibling)
+                        .map(DevKeys::new));
     }
 
     private static String text(Path file, Properties properties, String key) {

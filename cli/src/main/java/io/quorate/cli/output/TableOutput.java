@@ -22,4 +22,13 @@ public final class TableOutput {
     public boolean isJson() {
         return format == OutputFormat.JSON;
     }
+
+    /** Prints a result in the chosen one of its two forms. */
+    public void print(Terminal terminal, Table table, Object json) {
+        if (isJson()) {
+            terminal.println(Json.write(json));
+        } else {
+            format(terminal).print(terminal, table);
+        }
+    }
 }

@@ -37,6 +37,11 @@ public final class TextBytes {
                 .orElseGet(() -> "base64:" + Base64.getEncoder().encodeToString(bytes));
     }
 
+    /** The text without the characters that would control a terminal. */
+    public static String printable(String text) {
+        return text.replaceAll("\\p{Cc}", "?");
+    }
+
     private static Optional<String> decode(byte[] bytes) {
         try {
             return Optional.of(StandardCharsets.UTF_8

@@ -8,9 +8,10 @@ import java.util.regex.Pattern;
  * Adapts commands in advice, which are written {@code quorate VERB}, to the way in which this command was called. In a
  * source tree that is {@code bin/quorate VERB}.
  */
-final class TypedCommand {
+public final class TypedCommand {
     private static final Pattern COMMAND = Pattern.compile(
             "(?<![\\w/.-])quorate (?=(server|dev|append|read|tail|bench|topic|cluster|node|rebalance|log"
+                    + "|user|token|acl|quota|context|security|cert"
                     + "|group|explain|events|health|version|completion|help|--help)\\b)");
 
     private TypedCommand() {}
@@ -18,5 +19,11 @@ final class TypedCommand {
     /** @param command the name under which this command was called */
     static String in(String advice, String command) {
         return COMMAND.matcher(advice).replaceAll(Matcher.quoteReplacement(command + " "));
+    }
+
+    /** An argument as a shell needs it: in quotes, unless all of its characters are harmless. */
+    public static String argument(Object value) {
+        String text = value.toString();
+        return text.matches("[\\w@:,./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
     }
 }

@@ -1,20 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.topic;
 
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
-import io.quorate.cli.base.NodeChannel;
 import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.cli.cluster.ClusterSnapshot;
 import io.quorate.cli.cluster.ClusterSnapshot.GroupView;
 import io.quorate.cli.cluster.ClusterSnapshot.NodeView;
 import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.output.Json;
+import io.quorate.client.grpc.DirectChannels;
 import io.quorate.v1.AcceptLossRequest;
 import io.quorate.v1.AcceptLossResponse;
 import io.quorate.v1.ClusterServiceGrpc;
@@ -58,7 +57,7 @@ final class AcceptLossVerb extends ClientVerb {
                 .orElseThrow(() -> CliException.usage(
                         "\"" + target + "\" names no partition", "for example " + wanted.topic() + "/0"));
         List<String> addresses;
-        try (ClusterProbe probe = new ClusterProbe()) {
+        try (ClusterProbe probe = new ClusterProbe(clientConfig())) {
             ClusterSnapshot cluster = probe.snapshot(destructible().addresses(), timeout());
             GroupView partition = cluster.partition(wanted.topic(), number)
                     .orElseThrow(() -> new CliException(
@@ -126,12 +125,15 @@ final class AcceptLossVerb extends ClientVerb {
     }
 
     private AcceptLossResponse accept(String address, AcceptLossRequest request) {
-        ManagedChannel channel = NodeChannel.to(address);
-        try {
-            return ClusterServiceGrpc.newBlockingStub(channel)
+        try (DirectChannels channels = new DirectChannels(clientConfig())) {
+            return ClusterServiceGrpc.newBlockingStub(channels.to(address))
                     .withDeadlineAfter(timeout().toNanos(), TimeUnit.NANOSECONDS)
                     .acceptLoss(request);
         } catch (StatusRuntimeException e) {
+            CliException error = CliException.of(DirectChannels.exception(address, e));
+            if (error.isAboutCaller()) {
+                throw error;
+            }
             boolean refused = e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION;
             throw new CliException(
                     refused ? ExitCode.PRECONDITION : ExitCode.UNAVAILABLE,
@@ -141,8 +143,6 @@ final class AcceptLossVerb extends ClientVerb {
                             ? "--gone ID names a node that will never answer"
                             : "quorate cluster status shows the nodes",
                     e);
-        } finally {
-            channel.shutdownNow();
         }
     }
 }

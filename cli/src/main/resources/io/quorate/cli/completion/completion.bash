@@ -4,7 +4,8 @@
 @FUNCTIONS@
 
 _quorate() {
-    local command=${1/#\~/$HOME} verbs flags places kinds bootstrap=''
+    local command=${1/#\~/$HOME} verbs flags places kinds
+    local -a connection=()
     local line=${COMP_LINE:0:COMP_POINT} rest word last=-1 i
     local -a typed=()
     # Bash also splits the line at = and :, so parts without a space between them are joined again.

@@ -37,14 +37,19 @@ function __quorate_complete
     set -l flags (string split -n ' ' -- $entry[2])
     set -l place 1
     set -l option
-    set -l bootstrap
+    set -l connection # the options that the command needs to reach the cluster
+    set -l needed --tls --bootstrap --context --ca-file --server-name --cert-file --key-file --user --password-file --token-file
     for word in $words[2..]
         if set -q option[1]
-            contains -- $option -b --bootstrap; and set bootstrap --bootstrap=$word
+            test "$option" = -b; and set option --bootstrap
+            contains -- $option $needed; and set -a connection $option=(string replace -r -- '^~/' $HOME/ $word)
             set -e option
         else if string match -q -- '-?*' $word
-            string match -q -- '--bootstrap=*' $word; and set bootstrap $word
-            __quorate_takes $word $flags >/dev/null; and set option $word
+            if __quorate_takes $word $flags >/dev/null
+                set option $word
+            else if contains -- (string replace -r -- '=.*' '' $word) $needed
+                set -a connection $word
+            end
         else if test $place = 1; and set -l below (__quorate_look_up "$verb $word")
             set verb "$verb $word"
             set entry $below
@@ -80,8 +85,8 @@ function __quorate_complete
                 __fish_complete_path "$typed"
             case DIR
                 __fish_complete_directories "$typed"
-            case TOPIC PARTITION NODE GROUP
-                $command names $kind "$typed" $bootstrap 2>/dev/null </dev/null
+            case TOPIC PARTITION NODE GROUP USER CONTEXT
+                $command names $kind "$typed" $connection 2>/dev/null </dev/null
             case -
             case '*'
                 echo $kind

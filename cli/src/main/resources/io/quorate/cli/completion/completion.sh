@@ -19,16 +19,31 @@ _quorate_takes() {
     return 1
 }
 
+# Adds an option and its value to connection, if the command needs it to reach the cluster.
+_quorate_keep() {
+    local value=$2
+    value=${value#[\"\']} value=${value%[\"\']}
+    value=${value//\\ / }
+    [[ $value == \~/* ]] && value=$HOME/${value#*/}
+    case $1 in
+        -b) connection+=("--bootstrap=$value") ;;
+        --tls) connection+=(--tls) ;;
+        --bootstrap | --context | --ca-file | --server-name | --cert-file | --key-file | --user | --password-file | --token-file)
+            connection+=("$1=$value")
+            ;;
+    esac
+}
+
 # Reads the words between the command and the typed word. Sets verbs, flags and kinds to the possible values of the typed word.
 _quorate_read() {
     local verb=quorate place=0 option='' word
     _quorate_look_up "$verb"
     for word in "$@"; do
         if [[ -n $option ]]; then
-            [[ $option == -b || $option == --bootstrap ]] && bootstrap=$word
+            _quorate_keep "$option" "$word"
             option=''
         elif [[ $word == -?* ]]; then
-            [[ $word == --bootstrap=* ]] && bootstrap=${word#*=}
+            [[ $word == *=* || $word == --tls ]] && _quorate_keep "${word%%=*}" "${word#*=}"
             _quorate_takes "$word" && option=$word
         elif [[ $place == 0 ]] && _quorate_look_up "$verb $word"; then
             verb="$verb $word"
@@ -67,8 +82,8 @@ _quorate_candidates() {
     for kind in $verbs ${kinds//,/ }; do
         case $kind in
             FILE | DIR | -) ;;
-            TOPIC | PARTITION | NODE | GROUP)
-                "$command" names "$kind" "$1" ${bootstrap:+"--bootstrap=$bootstrap"} 2>/dev/null </dev/null
+            TOPIC | PARTITION | NODE | GROUP | USER | CONTEXT)
+                "$command" names "$kind" "$1" "${connection[@]}" 2>/dev/null </dev/null
                 ;;
             "$1"*) printf '%s\n' "$kind" ;;
         esac

@@ -7,7 +7,8 @@
 # Sets kinds and found from the words of the line before the typed word.
 _quorate_ask() {
     emulate -L sh
-    local verbs flags places bootstrap=''
+    local verbs flags places
+    local -a connection=()
     local typed=$1
     shift
     _quorate_read "$@"

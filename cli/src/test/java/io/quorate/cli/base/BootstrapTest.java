@@ -30,14 +30,17 @@ class BootstrapTest {
     void flagFirst() throws IOException {
         devCluster(ProcessRef.of(ProcessHandle.current()));
         assertEquals(
-                List.of("flag:1"), Bootstrap.resolve("flag:1", context("env:1")).addresses());
+                List.of("flag:1"),
+                Bootstrap.resolve("flag:1", null, context("env:1")).addresses());
     }
 
     @Test
     @DisplayName("comes from QUORATE_BOOTSTRAP if there is no flag")
     void thenEnvironment() throws IOException {
         devCluster(ProcessRef.of(ProcessHandle.current()));
-        assertEquals(List.of("env:1"), Bootstrap.resolve(null, context("env:1")).addresses());
+        assertEquals(
+                List.of("env:1"),
+                Bootstrap.resolve(null, null, context("env:1")).addresses());
     }
 
     @Test
@@ -45,7 +48,8 @@ class BootstrapTest {
     void thenDevCluster() throws IOException {
         devCluster(ProcessRef.of(ProcessHandle.current()));
         assertEquals(
-                List.of("dev:2", "dev:1"), Bootstrap.resolve(null, context(" ")).addresses());
+                List.of("dev:2", "dev:1"),
+                Bootstrap.resolve(null, null, context(" ")).addresses());
     }
 
     @Test
@@ -53,24 +57,28 @@ class BootstrapTest {
     void thenDefault() throws IOException {
         assertEquals(
                 List.of("127.0.0.1:7400", "127.0.0.1:7401", "127.0.0.1:7402"),
-                Bootstrap.resolve(null, context("")).addresses());
+                Bootstrap.resolve(null, null, context("")).addresses());
         devCluster(ProcessRef.NONE);
         assertEquals(
                 List.of("127.0.0.1:7400", "127.0.0.1:7401", "127.0.0.1:7402"),
-                Bootstrap.resolve(null, context("")).addresses());
+                Bootstrap.resolve(null, null, context("")).addresses());
     }
 
     @Test
     @DisplayName("is in doubt if the dev cluster of this directory has stopped")
     void doubt() throws IOException {
-        assertEquals(Optional.empty(), Bootstrap.resolve(null, context("")).doubt());
+        assertEquals(
+                Optional.empty(), Bootstrap.resolve(null, null, context("")).doubt());
         Files.createDirectories(directory.resolve("quorate-dev/data"));
 
         assertEquals(
                 Optional.of("the dev cluster of ./quorate-dev is not running"),
-                Bootstrap.resolve(null, context("")).doubt());
-        assertEquals(Optional.empty(), Bootstrap.resolve("flag:1", context("")).doubt());
-        assertEquals(Optional.empty(), Bootstrap.resolve(null, context("env:1")).doubt());
+                Bootstrap.resolve(null, null, context("")).doubt());
+        assertEquals(
+                Optional.empty(), Bootstrap.resolve("flag:1", null, context("")).doubt());
+        assertEquals(
+                Optional.empty(),
+                Bootstrap.resolve(null, null, context("env:1")).doubt());
     }
 
     private void devCluster(ProcessRef processOfNode2) throws IOException {

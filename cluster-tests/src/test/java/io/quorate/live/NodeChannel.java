@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.cli.base;
+package io.quorate.live;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -8,13 +8,12 @@ import io.grpc.stub.MetadataUtils;
 import io.quorate.wire.Forwarding;
 import io.quorate.wire.GrpcTarget;
 
-/** Connects a verb with one node, for requests that the client library does not offer. */
-public final class NodeChannel {
+/** Connects a trial with one node in plain text. The node does not pass its requests on to a leader. */
+final class NodeChannel {
     private NodeChannel() {}
 
-    /** Opens a direct channel, which ignores any proxy that the JVM uses for the web. The caller shuts it down. */
-    public static ManagedChannel to(String address) {
-        // These verbs ask for the answer of this very node, so it must not pass a request on to a leader.
+    /** The caller shuts the channel down. */
+    static ManagedChannel to(String address) {
         Metadata headers = new Metadata();
         headers.put(Forwarding.HEADER, Forwarding.NEVER);
         return NettyChannelBuilder.forTarget(GrpcTarget.of(address))
@@ -22,7 +21,6 @@ public final class NodeChannel {
                 .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
                 .proxyDetector(any -> null)
                 .directExecutor()
-                .disableServiceConfigLookUp()
                 .build();
     }
 }

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.base;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import io.quorate.cli.base.Access.Key;
+import io.quorate.cli.output.Json;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The user's named clusters and logins. Their file has the paths of secrets, and never a secret itself:
+ *
+ * <pre>
+ * {"current": "prod", "contexts": {"prod": {"bootstrap": "a:7400,b:7400", "ca-file": "/etc/quorate/ca.crt"}}}
+ * </pre>
+ */
+public final class Contexts {
+    /** One cluster, and the way into it. */
+    public record Named(String name, List<String> addresses, Access access) {}
+
+    public static final String CHOICE_KEY = "QUORATE_CONTEXT";
+
+    private static final String FILE_KEY = "QUORATE_CONTEXTS_FILE";
+    private static final int MAX_BYTES = 1 << 20;
+    private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{M}\\p{N}._@-]{0,63}");
+
+    private final Map<String, Named> byName = new TreeMap<>();
+    private String current = "";
+
+    private Contexts() {}
+
+    /** @throws CliException if the file is damaged */
+    public static Contexts read(CliContext context) {
+        Contexts contexts = new Contexts();
+        file(context).filter(Files::exists).ifPresent(contexts::load);
+        return contexts;
+    }
+
+    /** Changes the file as a whole. Commands that do so at the same time take turns. */
+    public static void change(CliContext context, Consumer<Contexts> change) {
+        Path named = file(context)
+                .orElseThrow(() -> CliException.usage("there is no place for contexts", "set HOME or " + FILE_KEY));
+        try {
+            Path file = Files.exists(named) ? named.toRealPath() : named;
+            Path directory = requireNonNull(file.getParent());
+            if (!Files.isDirectory(directory)) {
+                Files.createDirectories(directory);
+            }
+            try (FileChannel turn =
+                    FileChannel.open(Path.of(file + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+                turn.lock();
+                Contexts contexts = read(context);
+                change.accept(contexts);
+                Path next = Files.createTempFile(directory, "contexts", ".tmp");
+                Files.writeString(next, contexts.json(), StandardOpenOption.SYNC);
+                Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Optional<Path> file(CliContext context) {
+        return context.variable(FILE_KEY)
+                .or(() -> context.variable("XDG_CONFIG_HOME")
+                        .or(() -> context.variable("HOME").map(home -> home + "/.config"))
+                        .map(directory -> directory + "/quorate/contexts.json"))
+                .map(context.workingDirectory()::resolve);
+    }
+
+    public List<Named> all() {
+        return List.copyOf(byName.values());
+    }
+
+    public Optional<Named> current() {
+        return find(current);
+    }
+
+    public Optional<Named> find(String name) {
+        return Optional.ofNullable(byName.get(name));
+    }
+
+    /** @throws CliException if there is none of this name */
+    public Named get(String name) {
+        return find(name)
+                .orElseThrow(() -> new CliException(
+                        ExitCode.NOT_FOUND,
+                        "UNKNOWN_CONTEXT",
+                        "there is no context " + Json.write(name),
+                        "quorate context list shows the contexts, quorate context add NAME makes one",
+                        null));
+    }
+
+    public void put(Named context) {
+        if (!NAME.matcher(context.name()).matches()) {
+            throw CliException.usage(
+                    Json.write(context.name()) + " is no name for a context",
+                    "use up to 64 letters, digits and . _ @ -, and begin with a letter or digit");
+        }
+        byName.put(context.name(), context);
+    }
+
+    public void use(String name) {
+        current = get(name).name();
+    }
+
+    public void useNone() {
+        current = "";
+    }
+
+    public void remove(String name) {
+        byName.remove(get(name).name());
+        if (current.equals(name)) {
+            useNone();
+        }
+    }
+
+    private void load(Path file) {
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+            if (bytes.length > MAX_BYTES) {
+                throw new JsonParseException("it has more than " + MAX_BYTES + " bytes");
+            }
+            JsonObject root = object("its content", JsonParser.parseString(new String(bytes, UTF_8)));
+            object("contexts", root.get("contexts"))
+                    .asMap()
+                    .forEach((name, settings) ->
+                            put(parse(name, object(name, settings), requireNonNull(file.getParent()))));
+            if (root.has("current")) {
+                use(text("current", root.get("current")));
+            }
+        } catch (JsonParseException | IllegalArgumentException | CliException e) {
+            throw CliException.usage(file + " is damaged: " + e.getMessage(), "correct or delete it");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Named parse(String name, JsonObject settings, Path directory) {
+        List<String> addresses = Bootstrap.parse(text("bootstrap of " + name, settings.remove("bootstrap")));
+        Access access = Access.NONE;
+        for (Key key : Key.values()) {
+            if (!key.isSecret() && settings.has(key.word())) {
+                access = access.with(key, text(key.word(), settings.remove(key.word())));
+            }
+        }
+        // A misspelt ca-file must not lead to plain text.
+        if (!settings.isEmpty()) {
+            throw new JsonParseException(name + " has the unknown settings " + settings.keySet());
+        }
+        return new Named(name, addresses, access.inDirectory(directory));
+    }
+
+    private static JsonObject object(String what, @Nullable JsonElement value) {
+        if (value == null || value.isJsonNull()) {
+            return new JsonObject();
+        }
+        if (!value.isJsonObject()) {
+            throw new JsonParseException(what + " must be a JSON object");
+        }
+        return value.getAsJsonObject();
+    }
+
+    private static String text(String what, @Nullable JsonElement value) {
+        if (value == null || !value.isJsonPrimitive()) {
+            throw new JsonParseException(what + " must be a string");
+        }
+        return value.getAsString();
+    }
+
+    private String json() {
+        Map<String, Object> contexts = new TreeMap<>();
+        for (Named context : all()) {
+            Map<String, Object> settings = Json.object("bootstrap", String.join(",", context.addresses()));
+            settings.putAll(context.access().byWord());
+            contexts.put(context.name(), settings);
+        }
+        Object root = Json.object("current", current.isEmpty() ? null : current, "contexts", contexts);
+        return new GsonBuilder()
+                        .setPrettyPrinting()
+                        .disableHtmlEscaping()
+                        .create()
+                        .toJson(root) + "\n";
+    }
+}

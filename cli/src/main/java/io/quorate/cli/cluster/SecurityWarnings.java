@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.cluster;
+
+import io.quorate.cli.output.Terminal;
+import io.quorate.cli.output.TextBytes;
+import io.quorate.v1.DescribeClusterResponse;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The nodes' warnings about their protection: ports that are open to strangers, or certificates near their end. */
+public final class SecurityWarnings {
+    private SecurityWarnings() {}
+
+    /** Returns each warning once, with the nodes that give it. */
+    public static List<String> of(Collection<DescribeClusterResponse> answers) {
+        Map<String, List<String>> nodesByWarning = new LinkedHashMap<>();
+        for (DescribeClusterResponse answer : answers) {
+            for (String warning : answer.getSecurity().getWarningsList()) {
+                nodesByWarning
+                        .computeIfAbsent(warning, any -> new ArrayList<>())
+                        .add(String.valueOf(answer.getNodeId()));
+            }
+        }
+        List<String> warnings = new ArrayList<>();
+        nodesByWarning.forEach((warning, nodes) ->
+                warnings.add((nodes.size() == 1 ? "node " : "nodes ") + String.join(", ", nodes) + ": " + warning));
+        return warnings;
+    }
+
+    public static void print(Terminal terminal, List<String> warnings) {
+        warnings.forEach(warning -> terminal.say("warning: " + TextBytes.printable(warning)));
+    }
+}

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.security;
+
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.base.LongSizes;
+import io.quorate.cli.base.Verb;
+import io.quorate.client.security.Quota;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "quota",
+        header = "Limit the bytes, requests and connections of users.",
+        synopsisSubcommandLabel = "VERB")
+public final class QuotaVerb extends Verb {
+    private QuotaVerb(CliContext context) {
+        super(context);
+    }
+
+    public static CommandLine create(CliContext context) {
+        return new CommandLine(new QuotaVerb(context))
+                .addSubcommand(new SetVerb(context))
+                .addSubcommand(new ListVerb(context));
+    }
+
+    @Override
+    public Integer call() {
+        throw CliException.usage("no verb given", "quorate quota --help lists them");
+    }
+
+    @Command(
+            name = "set",
+            header = "Change the limits of a user on each node.",
+            description = "0 removes a limit. The limits that are not named stay.")
+    private static final class SetVerb extends AdminVerb {
+        @Parameters(paramLabel = "USER", description = "A user, or '*' for the default of all but administrators.")
+        private String principal = "";
+
+        @Option(
+                names = "--write-bytes",
+                paramLabel = "SIZE",
+                converter = LongSizes.class,
+                description = "Per second, for example 10MiB.")
+        private @Nullable Long writeBytes;
+
+        @Option(names = "--read-bytes", paramLabel = "SIZE", converter = LongSizes.class, description = "Per second.")
+        private @Nullable Long readBytes;
+
+        @Option(names = "--requests", paramLabel = "N", description = "Per second.")
+        private @Nullable Long requests;
+
+        @Option(names = "--connections", paramLabel = "N", description = "At the same time.")
+        private @Nullable Long connections;
+
+        SetVerb(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        public Integer call() {
+            Quota change = new Quota(limit(writeBytes), limit(readBytes), limit(requests), limit(connections));
+            if (change.equals(Quota.EMPTY)) {
+                throw CliException.usage("no limit named", "for example --write-bytes 10MiB");
+            }
+            Map.Entry<String, Quota> now = Map.entry(principal, ask(security -> security.setQuota(principal, change)));
+            output.print(terminal(), SecurityOutput.quotas(List.of(now)), SecurityOutput.quota(now));
+            return ExitCode.OK;
+        }
+
+        private static OptionalLong limit(@Nullable Long value) {
+            if (value != null && value < 0) {
+                throw CliException.usage("the limit " + value + " is negative", "0 removes a limit");
+            }
+            return value == null ? OptionalLong.empty() : OptionalLong.of(value);
+        }
+    }
+
+    @Command(name = "list", aliases = "ls", header = "List the quotas.")
+    private static final class ListVerb extends AdminVerb {
+        ListVerb(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        public Integer call() {
+            Map<String, Quota> quotas = ask(security -> allOrOwn(
+                    security,
+                    security::listQuotas,
+                    caller -> Map.of(caller.user().orElseThrow().name(), caller.quota())));
+            return list("quotas", List.copyOf(quotas.entrySet()), SecurityOutput::quotas, SecurityOutput::quota);
+        }
+    }
+}

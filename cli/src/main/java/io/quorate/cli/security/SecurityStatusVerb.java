@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.security;
+
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.cluster.ClusterProbe;
+import io.quorate.cli.cluster.ClusterSnapshot;
+import io.quorate.cli.cluster.SecurityWarnings;
+import io.quorate.cli.output.Json;
+import io.quorate.cli.output.Table;
+import io.quorate.client.security.SecurityAdmin;
+import io.quorate.client.security.SecurityAdmin.CallerInfo;
+import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.NodeSecurity;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+
+@Command(
+        name = "status",
+        header = "Show the security mode, your user, and the TLS of each node.",
+        description = "The nodes need the right to describe the cluster. Exit code 3 if one of them has a warning.")
+final class SecurityStatusVerb extends AdminVerb {
+    SecurityStatusVerb(CliContext context) {
+        super(context);
+    }
+
+    @Override
+    public Integer call() {
+        CallerInfo caller = ask(SecurityAdmin::whoAmI);
+        Collection<DescribeClusterResponse> nodes = nodes();
+        List<String> warnings = SecurityWarnings.of(nodes);
+        if (output.isJson()) {
+            terminal()
+                    .println(Json.write(Json.object(
+                            "mode",
+                            caller.mode().toString(),
+                            "user",
+                            caller.user().map(SecurityOutput::user).orElse(null),
+                            "nodes",
+                            nodes.stream().map(SecurityStatusVerb::json).toList(),
+                            "warnings",
+                            warnings)));
+        } else {
+            terminal()
+                    .println("security " + caller.mode() + " · "
+                            + caller.user()
+                                    .map(user -> "logged in as " + user.name()
+                                            + (user.administrator() ? " (administrator)" : ""))
+                                    .orElse("not logged in"));
+            if (!nodes.isEmpty()) {
+                terminal().println("");
+                output.format(terminal()).print(terminal(), table(nodes));
+            }
+            SecurityWarnings.print(terminal(), warnings);
+        }
+        return warnings.isEmpty() ? ExitCode.OK : ExitCode.UNHEALTHY;
+    }
+
+    private Collection<DescribeClusterResponse> nodes() {
+        try (ClusterProbe probe = new ClusterProbe(clientConfig())) {
+            Map<Integer, DescribeClusterResponse> answers =
+                    probe.answers(bootstrap().addresses(), timeout());
+            ClusterSnapshot.of(answers.values()).nodes().stream()
+                    .filter(node -> !answers.containsKey(node.id()))
+                    .forEach(node -> terminal().error("note: node " + node.id() + " does not answer, and is left out"));
+            return answers.values();
+        } catch (CliException e) {
+            if (!e.reason().equals("PERMISSION_DENIED")) {
+                throw e;
+            }
+            terminal().error("note: the nodes are left out, since this user may not describe the cluster");
+            return List.of();
+        }
+    }
+
+    private static Table table(Collection<DescribeClusterResponse> nodes) {
+        Table table = new Table("NODE", "TLS", "PROVIDER", "CERTIFICATE EXPIRES", ">ENCRYPTED", ">PLAIN", ">REVISION");
+        for (DescribeClusterResponse node : nodes) {
+            NodeSecurity security = node.getSecurity();
+            table.row(
+                    node.getNodeId(),
+                    tlsMode(node),
+                    security.getTlsProvider().isEmpty() ? "-" : security.getTlsProvider(),
+                    security.hasCertificateExpiresMs()
+                            ? SecurityOutput.time(Instant.ofEpochMilli(security.getCertificateExpiresMs()))
+                            : "-",
+                    security.getTlsConnections(),
+                    security.getPlainConnections(),
+                    security.getRevision());
+        }
+        return table;
+    }
+
+    private static String tlsMode(DescribeClusterResponse node) {
+        return node.hasSecurity() ? node.getSecurity().getTlsMode() : "off";
+    }
+
+    private static Map<String, Object> json(DescribeClusterResponse node) {
+        NodeSecurity security = node.getSecurity();
+        return Json.object(
+                "nodeId",
+                node.getNodeId(),
+                "tlsMode",
+                tlsMode(node),
+                "tlsProvider",
+                security.getTlsProvider(),
+                "certificateExpiresMs",
+                security.hasCertificateExpiresMs() ? security.getCertificateExpiresMs() : null,
+                "tlsConnections",
+                security.getTlsConnections(),
+                "plainConnections",
+                security.getPlainConnections(),
+                "exposedWithoutTls",
+                security.getExposedWithoutTls(),
+                "exposedWithoutLogin",
+                security.getExposedWithoutLogin(),
+                "revision",
+                security.getRevision());
+    }
+}

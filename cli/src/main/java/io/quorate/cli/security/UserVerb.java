@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.security;
+
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.Verb;
+import io.quorate.cli.output.Json;
+import io.quorate.client.Credentials;
+import io.quorate.client.security.NewUser;
+import io.quorate.client.security.SecurityAdmin;
+import io.quorate.client.security.SecurityAdmin.UserInfo;
+import io.quorate.client.security.UserChange;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(name = "user", header = "Add, list, change and remove users.", synopsisSubcommandLabel = "VERB")
+public final class UserVerb extends Verb {
+    private UserVerb(CliContext context) {
+        super(context);
+    }
+
+    public static CommandLine create(CliContext context) {
+        return new CommandLine(new UserVerb(context))
+                .addSubcommand(new AddVerb(context))
+                .addSubcommand(new ListVerb(context))
+                .addSubcommand(new SetVerb(context))
+                .addSubcommand(new DisableVerb(context))
+                .addSubcommand(new EnableVerb(context))
+                .addSubcommand(new RemoveVerb(context));
+    }
+
+    @Override
+    public Integer call() {
+        throw CliException.usage("no verb given", "quorate user --help lists them");
+    }
+
+    /** Returns 128 random bits, in characters that need no quotes anywhere. */
+    public static String generatePassword() {
+        byte[] random = new byte[16];
+        new SecureRandom().nextBytes(random);
+        return HexFormat.of().formatHex(random);
+    }
+
+    /** @param file null: the password is generated */
+    private static String newPassword(CliContext context, @Nullable Path file) {
+        try {
+            return file == null
+                    ? generatePassword()
+                    : Credentials.secretIn(context.workingDirectory().resolve(file));
+        } catch (IllegalArgumentException e) {
+            throw CliException.usage("--new-password-file: " + e.getMessage(), "");
+        }
+    }
+
+    private static void requireOnePasswordOption(Boolean... given) {
+        if (Collections.frequency(List.of(given), true) > 1) {
+            throw CliException.usage("the options about the password contradict each other", "give one of them");
+        }
+    }
+
+    @Command(
+            name = "add",
+            header = "Add a user, who has no rights yet.",
+            description = "Without an option, it generates a password and prints it alone on standard output.")
+    private static final class AddVerb extends AdminVerb {
+        @Parameters(paramLabel = "NAME")
+        private String name = "";
+
+        @Option(
+                names = "--new-password-file",
+                paramLabel = "FILE",
+                description = "A file with the new password; /dev/stdin for a pipe.")
+        private @Nullable Path passwordFile;
+
+        @Option(names = "--no-password", description = "The user logs in with a certificate or token only.")
+        private boolean noPassword;
+
+        @Option(names = "--admin", description = "The user may do everything that no rule denies.")
+        private boolean admin;
+
+        @Option(
+                names = "--san",
+                paramLabel = "SAN",
+                description = "A further name of the user in certificates: uri:..., dns:... or email:... Repeatable.")
+        private List<String> sans = new ArrayList<>();
+
+        AddVerb(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        public Integer call() {
+            requireOnePasswordOption(noPassword, passwordFile != null);
+            Optional<String> password = noPassword ? Optional.empty() : Optional.of(newPassword(context, passwordFile));
+            Map<String, Object> json =
+                    SecurityOutput.user(ask(security -> security.createUser(new NewUser(name, password, admin, sans))));
+            String sentence = "added user " + name;
+            return password.isPresent() && passwordFile == null
+                    ? reportSecret(sentence, json, "password", password.get())
+                    : report(sentence, json);
+        }
+    }
+
+    @Command(name = "list", aliases = "ls", header = "List the users.")
+    private static final class ListVerb extends AdminVerb {
+        ListVerb(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        public Integer call() {
+            return list("users", ask(SecurityAdmin::listUsers), SecurityOutput::users, SecurityOutput::user);
+        }
+    }
+
+    @Command(
+            name = "set",
+            header = "Change the password, role or certificate names of a user.",
+            description = "Users may set their own password. Tokens and certificates stay valid.")
+    private static final class SetVerb extends AdminVerb {
+        @Parameters(paramLabel = "USER")
+        private String user = "";
+
+        @Option(
+                names = "--new-password-file",
+                paramLabel = "FILE",
+                description = "A file with the new password; /dev/stdin for a pipe.")
+        private @Nullable Path passwordFile;
+
+        @Option(names = "--generate-password", description = "Generate the new password, and print it.")
+        private boolean generate;
+
+        @Option(
+                names = "--keep-previous",
+                description = "The previous password stays valid too, until --drop-previous.")
+        private boolean keepPrevious;
+
+        @Option(names = "--drop-previous", description = "Only the newest password stays valid.")
+        private boolean dropPrevious;
+
+        @Option(names = "--no-password", description = "Remove all passwords.")
+        private boolean noPassword;
+
+        @Option(names = "--admin", negatable = true, description = "Whether the user is an administrator.")
+        private @Nullable Boolean admin;
+
+        @Option(names = "--add-san", paramLabel = "SAN", description = "See user add --san. Repeatable.")
+        private List<String> addedSans = new ArrayList<>();
+
+        @Option(names = "--remove-san", paramLabel = "SAN", description = "Repeatable.")
+        private List<String> removedSans = new ArrayList<>();
+
+        SetVerb(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        public Integer call() {
+            requireOnePasswordOption(passwordFile != null, generate, dropPrevious, noPassword);
+            String name = userOrCaller(user);
+            String sentence = "changed user " + name;
+            UserChange change = change();
+            if (passwordFile == null && !generate) {
+                if (keepPrevious || change.equals(UserChange.NONE)) {
+                    throw CliException.usage(
+                            keepPrevious ? "--keep-previous needs a new password" : "nothing to change",
+                            "quorate user set --help shows the options");
+                }
+                return report(sentence, SecurityOutput.user(withdraw(security -> security.alterUser(name, change))));
+            }
+            if (!change.equals(UserChange.NONE)) {
+                throw CliException.usage(
+                        "a new password and other changes cannot be made in one step", "run one command for each");
+            }
+            String password = newPassword(context, passwordFile);
+            Map<String, Object> json = SecurityOutput.user(withdraw(security ->
+                    keepPrevious ? security.addPassword(name, password) : security.setPassword(name, password)));
+            return generate ? reportSecret(sentence, json, "password", password) : report(sentence, json);
+        }
+
+        private UserChange change() {
+            UserChange change = new UserChange(
+                    Optional.empty(), Optional.ofNullable(admin), OptionalInt.empty(), addedSans, removedSans);
+            return noPassword || dropPrevious ? change.withKeptPasswords(noPassword ? 0 : 1) : change;
+        }
+    }
+
+    @Command(name = "disable", header = "Lock a user out, also its tokens, certificates and open streams.")
+    private static final class DisableVerb extends AdminVerb {
+        @Parameters(paramLabel = "USER")
+        private String user = "";
+
+        DisableVerb(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        public Integer call() {
+            UserInfo changed = withdraw(security -> security.alterUser(user, UserChange.NONE.withDisabled(true)));
+            return report("disabled user " + user, SecurityOutput.user(changed));
+        }
+    }
+
+    @Command(name = "enable", header = "Let a disabled user in again.")
+    private static final class EnableVerb extends AdminVerb {
+        @Parameters(paramLabel = "USER")
+        private String user = "";
+
+        EnableVerb(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        public Integer call() {
+            UserInfo changed = ask(security -> security.alterUser(user, UserChange.NONE.withDisabled(false)));
+            return report("enabled user " + user, SecurityOutput.user(changed));
+        }
+    }
+
+    @Command(name = "remove", aliases = "rm", header = "Delete a user with its tokens, rules and quota.")
+    private static final class RemoveVerb extends AdminVerb {
+        @Parameters(paramLabel = "USER")
+        private String user = "";
+
+        RemoveVerb(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        public Integer call() {
+            if (!withdraw(security -> security.deleteUser(user))) {
+                throw notFound("UNKNOWN_USER", "there is no user " + user, "quorate user list shows the users");
+            }
+            return report("removed user " + user, Json.object("removed", user));
+        }
+    }
+}
