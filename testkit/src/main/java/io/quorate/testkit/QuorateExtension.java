@@ -55,6 +55,9 @@ final class QuorateExtension implements ParameterResolver, AfterEachCallback, Af
             }
             config = config.withSetting(parts[0], parts[1]);
         }
+        if (wanted.secure()) {
+            config = config.withSecurity();
+        }
         TestCluster cluster = TestCluster.start(wanted.http() ? config.withHttp() : config);
         owner.getStore(CLUSTERS).put(owner.getUniqueId(), cluster);
         return cluster;

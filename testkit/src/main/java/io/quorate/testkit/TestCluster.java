@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.testkit;
 
+import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.Tls;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.ReplicaRole;
@@ -46,6 +48,7 @@ public final class TestCluster implements AutoCloseable {
 
     private final TestClusterConfig config;
     private final Path directory;
+    private final Optional<ClusterKeys> keys;
     private final List<Relay> relays = new ArrayList<>();
     private final List<TestNode> nodes = new ArrayList<>();
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -57,6 +60,9 @@ public final class TestCluster implements AutoCloseable {
     private TestCluster(TestClusterConfig config) throws IOException {
         this.config = config;
         this.directory = Files.createTempDirectory("quorate-test-");
+        this.keys = config.secure
+                ? Optional.of(new ClusterKeys(directory, String.valueOf(directory.getFileName())))
+                : Optional.empty();
     }
 
     /** Starts this many nodes, and waits until all are ready for clients. */
@@ -89,9 +95,28 @@ public final class TestCluster implements AutoCloseable {
     public synchronized QuorateClient client() {
         checkUsable();
         if (client == null) {
-            client = QuorateClient.connect(uri());
+            client = QuorateClient.connect(isSecure() ? clientConfig(ClusterKeys.ADMIN) : clientConfig());
         }
         return client;
+    }
+
+    /** The configuration of a client without a login. It trusts the authority of a secured cluster. */
+    public ClientConfig clientConfig() {
+        ClientConfig plain = ClientConfig.of(uri());
+        return keys.map(files -> plain.withTls(Tls.trusting(files.caFile()))).orElse(plain);
+    }
+
+    /** The configuration of a client with a certificate of this user. Create the user with {@code client().security()}. */
+    public ClientConfig clientConfig(String user) {
+        return ClientConfig.of(uri())
+                .withTls(keys.orElseThrow(
+                                () -> new IllegalStateException(
+                                        "this cluster has no logins; start it with withSecurity() or @WithQuorate(secure = true)"))
+                        .tlsOfUser(user));
+    }
+
+    boolean isSecure() {
+        return keys.isPresent();
     }
 
     /** All nodes in the order of their ids, also those that are down. */
@@ -194,6 +219,7 @@ public final class TestCluster implements AutoCloseable {
     ServerOptions optionsOf(TestNode node) {
         checkUsable();
         List<String> settings = new ArrayList<>();
+        keys.ifPresent(files -> settings.addAll(files.settingsOfNode(node.id())));
         config.settings.forEach((key, value) -> settings.add(key + "=" + value));
         settings.add("cluster.id=" + directory.getFileName());
         settings.add(nodes.stream()

@@ -31,11 +31,13 @@ public final class TestClusterConfig {
 
     final int nodes;
     final boolean http;
+    final boolean secure;
     final Map<String, String> settings;
 
-    private TestClusterConfig(int nodes, boolean http, Map<String, String> settings) {
+    private TestClusterConfig(int nodes, boolean http, boolean secure, Map<String, String> settings) {
         this.nodes = nodes;
         this.http = http;
+        this.secure = secure;
         this.settings = Map.copyOf(settings);
     }
 
@@ -44,12 +46,17 @@ public final class TestClusterConfig {
         if (nodes < 1 || nodes > MAX_NODES) {
             throw new IllegalArgumentException("a cluster has 1 to " + MAX_NODES + " nodes, not " + nodes);
         }
-        return new TestClusterConfig(nodes, false, SMALL);
+        return new TestClusterConfig(nodes, false, false, SMALL);
     }
 
     /** Serves HTTP too, at {@link TestNode#httpUri}. */
     public TestClusterConfig withHttp() {
-        return new TestClusterConfig(nodes, true, settings);
+        return new TestClusterConfig(nodes, true, secure, settings);
+    }
+
+    /** Requires TLS, a login and rights. {@link TestCluster#client} logs in as the administrator {@code admin}. */
+    public TestClusterConfig withSecurity() {
+        return new TestClusterConfig(nodes, http, true, settings);
     }
 
     /** Sets a key of the server's configuration on all nodes. The start of the cluster checks key and value. */
@@ -60,6 +67,6 @@ public final class TestClusterConfig {
         }
         Map<String, String> changed = new HashMap<>(settings);
         changed.put(key.strip(), value);
-        return new TestClusterConfig(nodes, http, changed);
+        return new TestClusterConfig(nodes, http, secure, changed);
     }
 }

@@ -54,9 +54,9 @@ public final class TestNode {
         return clients.address();
     }
 
-    /** The address for HTTP clients, as {@code http://host:port}. */
+    /** The address for HTTP clients, as {@code http://host:port}, or with {@code https} in a secured cluster. */
     public URI httpUri() {
-        return URI.create("http://"
+        return URI.create((cluster.isSecure() ? "https://" : "http://")
                 + httpAddress()
                         .orElseThrow(() -> new IllegalStateException(
                                 "this cluster serves no HTTP; start it with withHttp() or @WithQuorate(http = true)")));

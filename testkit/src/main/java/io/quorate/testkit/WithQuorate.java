@@ -31,6 +31,9 @@ public @interface WithQuorate {
     /** Whether the nodes serve HTTP too. */
     boolean http() default false;
 
+    /** Whether the nodes require TLS, a login and rights. The client of the test is the administrator. */
+    boolean secure() default false;
+
     /** Settings of all nodes, each as {@code key=value}. */
     String[] settings() default {};
 }
