@@ -25,6 +25,7 @@ class CompletionTest {
     private static final String STAND_IN = """
             #!/bin/sh
             [ "$1" = names ] || { printf '<%s>' "$@"; echo; exit; }
+            [ "$4 $5" = "--context=prod --token-file=$HOME/token" ] && { echo secured; exit; }
             case "$4" in "" | --bootstrap=127.0.0.1:9) ;; *) exit 1 ;; esac
             case $2 in NODE) names='1 2 3' ;; *) names='demo orders' ;; esac
             for name in $names; do
@@ -59,6 +60,7 @@ class CompletionTest {
         "quorate append demo app.log two, <append><demo><app.log><two words.log>",
         "quorate append or, <append><orders>",
         "quorate append -b 127.0.0.1:9 or, <append><-b><127.0.0.1:9><orders>",
+        "quorate read --context prod --token-file=~/token se, <read><--context><prod><--token-file=~/token><secured>",
         "quorate topic rm or, <topic><rm><orders>",
         "quorate topic create or, <topic><create><or>",
         "quorate append --output js, <append><--output><json>",
@@ -125,6 +127,7 @@ class CompletionTest {
         "quorate append demo two, two words.log",
         "quorate append -b 127.0.0.1:9 or, orders",
         "quorate append --output=js, --output=json",
+        "quorate read --context=prod --token-file ~/token se, secured",
         "quorate server --config=no, --config=node.yaml",
         "quorate topic create app, ''"
     })

@@ -18,11 +18,15 @@ final class OneNode {
     private OneNode() {}
 
     static QuorateServer start(Path directory) throws InterruptedException {
+        return start(directory, Map.of());
+    }
+
+    static QuorateServer start(Path directory, Map<String, String> environment) throws InterruptedException {
         List<Integer> ports = LoopbackPorts.check(List.of(0, 0));
         QuorateServer server = QuorateServer.start(ServerOptions.of(
                 NodeConfigLoader.load(
                         Optional.empty(),
-                        Map.of(),
+                        environment,
                         List.of(
                                 "cluster.id=verbs",
                                 "cluster.nodes=1@127.0.0.1:" + ports.get(0),

@@ -22,9 +22,12 @@ final class JavaSnippets {
             import io.quorate.client.*;
             import io.quorate.client.ReaderConfig.Position;
             import io.quorate.client.consumer.*;
+            import io.quorate.client.security.*;
             import io.quorate.testkit.*;
+            import java.nio.file.Path;
             import java.time.*;
             import java.util.*;
+            import java.util.function.Function;
             public class Guide {
                 public static void run() throws Exception {
             """;

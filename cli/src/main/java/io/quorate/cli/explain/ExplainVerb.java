@@ -18,7 +18,6 @@ import io.quorate.client.security.SecurityAdmin;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
-import io.quorate.v1.SecurityMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,15 +108,7 @@ public final class ExplainVerb extends ClientVerb {
                 return new GroupInquiry(client, evidence, name).explain();
             }
         }
-        boolean closed = evidence.answers().values().stream()
-                .anyMatch(answer -> answer.getSecurity().getMode() == SecurityMode.SECURITY_MODE_ON);
-        if (closed && evidence.topic(name).isEmpty()) {
-            // The nodes leave out the topics that this user may not describe.
-            Explanation rights = rights();
-            if (!rights.isWell()) {
-                return List.of(rights);
-            }
-        }
+
         return TopicDiagnosis.of(evidence, name, PartitionTarget.parse(target).partition());
     }
 

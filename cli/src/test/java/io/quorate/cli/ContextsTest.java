@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.CliUnderTest.Ran;
+import io.quorate.cli.base.Access;
+import io.quorate.cli.base.Bootstrap;
+import io.quorate.cli.base.CliContext;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@DisplayName("A context")
+class ContextsTest {
+    @TempDir
+    Path directory;
+
+    private final Map<String, String> environment = new HashMap<>(Map.of("QUORATE_CONTEXTS_FILE", "contexts.json"));
+
+    @BeforeEach
+    void add() throws IOException {
+        Files.writeString(directory.resolve("secret"), "planted");
+        assertEquals(
+                0,
+                run("context add prod -b a,b --user alice --password-file secret --use")
+                        .exitCode());
+    }
+
+    private Ran run(String line) {
+        return new CliUnderTest(directory, environment).run(line.split(" "));
+    }
+
+    private Bootstrap resolve(String bootstrap, String context) {
+        return Bootstrap.resolve(bootstrap, context, new CliContext(null, environment, directory));
+    }
+
+    private Set<String> settings(String bootstrap, String context) {
+        return resolve(bootstrap, context).access().byWord().keySet();
+    }
+
+    @Test
+    @DisplayName("is saved with absolute paths and without its secret")
+    void saved() throws Exception {
+        String saved = Files.readString(directory.resolve("contexts.json"));
+
+        assertTrue(saved.contains(directory.resolve("secret").toString()) && !saved.contains("planted"), saved);
+        assertTrue(run("context list").out().startsWith("prod\tyes\ta:7400,b:7400\tuser=alice"));
+    }
+
+    @Test
+    @DisplayName("gives its login to other addresses only if the command names it")
+    void otherAddresses() throws Exception {
+        assertEquals(Set.of("user", "password-file"), settings("b", null));
+        assertEquals(Set.of(), settings("b,elsewhere", null));
+        assertEquals(Set.of("user", "password-file"), settings("elsewhere", "prod"));
+    }
+
+    @Test
+    @DisplayName("does not lend its password to another user, and wins over variables only if it is named")
+    void otherLogin() throws Exception {
+        environment.put("QUORATE_USER", "bob");
+
+        assertEquals(Map.of("user", "bob"), resolve(null, null).access().byWord());
+        assertEquals(Optional.of("alice"), resolve(null, "prod").access().get(Access.Key.USER));
+    }
+
+    @Test
+    @DisplayName("is no longer current after its removal")
+    void removed() throws Exception {
+        assertEquals("the context prod", resolve(null, null).origin());
+
+        run("context remove prod");
+
+        assertEquals("the default", resolve(null, null).origin());
+        assertEquals(4, run("context use prod").exitCode());
+    }
+
+    @Test
+    @DisplayName("with a misspelt setting is refused, since it might lead to plain text")
+    void misspelt() throws Exception {
+        Files.writeString(
+                directory.resolve("contexts.json"),
+                "\uFEFF{\"contexts\": {\"x\": {\"bootstrap\": \"a\", \"ca_file\": \"ca.crt\"}}}");
+
+        assertTrue(run("context list").err().contains("x has the unknown settings [ca_file]"));
+    }
+}

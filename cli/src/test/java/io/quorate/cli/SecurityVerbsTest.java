@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.CliUnderTest.Ran;
+import io.quorate.node.server.QuorateServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@DisplayName("On a node that requires TLS and a login")
+@Timeout(120)
+class SecurityVerbsTest {
+    private static final String PASSWORD = "planted pässword";
+
+    @TempDir
+    static Path directory;
+
+    private static QuorateServer server;
+    private static Map<String, String> nodeVariables;
+
+    @BeforeAll
+    static void start() throws Exception {
+        ok("cert init verbs");
+        ok("cert node 1 --host 127.0.0.1");
+        Files.writeString(directory.resolve("admin"), PASSWORD + "\r\n");
+        nodeVariables = Map.of(
+                "QUORATE_TLS_MODE",
+                "require",
+                "QUORATE_TLS_CA_FILE",
+                directory + "/certs/ca.crt",
+                "QUORATE_TLS_CERT_FILE",
+                directory + "/certs/node-1.crt",
+                "QUORATE_TLS_KEY_FILE",
+                directory + "/certs/node-1.key",
+                "QUORATE_AUTH_ADMIN_FILE",
+                Files.writeString(directory.resolve("first"), "admin:" + PASSWORD)
+                        .toString());
+        server = OneNode.start(directory, nodeVariables);
+        ok("context add admin --use --ca-file certs/ca.crt -b " + server.clientAddress() + as("admin"));
+        ok("context add plain -b " + server.clientAddress());
+        ok("topic create orders --partitions 1");
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
+
+    private static Ran run(String line) {
+        Ran ran = new CliUnderTest(directory, Map.of("HOME", directory.toString()))
+                .withInput("hello\n")
+                .run(line.split(" "));
+        assertFalse(ran.toString().contains("planted"), ran::toString);
+        return ran;
+    }
+
+    private static String ok(String line) {
+        Ran ran = run(line);
+        assertEquals(0, ran.exitCode(), () -> line + ": " + ran);
+        return ran.out();
+    }
+
+    private static String says(int exitCode, String text, String line) {
+        Ran ran = run(line);
+        assertTrue(ran.exitCode() == exitCode && (ran.out() + ran.err()).contains(text), () -> line + ": " + ran);
+        return ran.out();
+    }
+
+    private static String as(String user) {
+        return " --user " + user + " --password-file " + user;
+    }
+
+    /** Adds a user, and returns the options of its login. */
+    private static String newUser(String name) throws IOException {
+        Files.writeString(directory.resolve(name), ok("user add " + name));
+        return as(name);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"topic list", "cluster status", "events", "explain orders", "read orders", "bench orders"})
+    @DisplayName("a verb names a missing TLS or a wrong login, and does not wait for its timeout:")
+    void refused(String verb) throws IOException {
+        Files.writeString(directory.resolve("wrong"), "qrt_planted");
+
+        says(7, "the node requires TLS", verb + " --timeout 1h --context plain");
+        says(7, "log in with", verb + " --timeout 1h --token-file wrong");
+    }
+
+    @Test
+    @DisplayName("the remedies of explain can be typed as they stand, and the audit log records them")
+    void rights() throws Exception {
+        String alice = newUser("alice");
+        says(7, "PERMISSION_DENIED", "append orders" + alice);
+        says(7, "PERMISSION_DENIED", "cluster status" + alice);
+        says(7, "user alice may not write topic orders", "explain orders" + alice);
+
+        ok(remedyIn(says(3, "may not write", "explain orders --as alice --operation write")));
+        ok("append orders" + alice);
+        assertEquals("alice\tallow\twrite\ttopic\torders\n", ok("acl list" + alice));
+
+        ok("acl add alice --deny all --topic-prefix or");
+        says(7, "\"effect\":\"deny\"", "acl check alice --operation write --topic orders -o json");
+        ok(remedyIn(says(3, "may not write", "explain orders --operation write" + alice)));
+        says(0, "allowed", "acl check --operation write --topic orders" + alice);
+        says(4, "1 rule did not exist", "acl remove alice --deny all --topic-prefix or");
+        says(0, "admin", "read @audit/0@0 --follow -n 1");
+    }
+
+    private static String remedyIn(String explanation) {
+        return explanation
+                .substring(explanation.lastIndexOf("quorate acl") + "quorate ".length())
+                .lines()
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    @DisplayName("a hidden topic is never called unknown, and is not completed")
+    void hidden() throws Exception {
+        String monitor = newUser("monitor");
+
+        says(7, "may not describe topic orders", "explain orders" + monitor);
+        says(7, "PERMISSION_DENIED", "read orders/0" + monitor);
+        assertEquals("", ok("names TOPIC o" + monitor));
+        assertEquals("orders\n", ok("names TOPIC o"));
+        assertEquals("monitor\n", ok("names USER mo"));
+
+        ok("acl add monitor --allow describe --cluster");
+        says(0, "healthy", "cluster status" + monitor);
+    }
+
+    @Test
+    @DisplayName("a user logs in with token, certificate and two passwords, until each is withdrawn")
+    void logins() throws Exception {
+        String bob = newUser("bob");
+        String token = ok("token create --valid-for 1h --description laptop" + bob);
+        Files.writeString(directory.resolve("token"), token);
+        says(0, "laptop", "token list --token-file token");
+        ok("token revoke " + token.strip());
+        says(7, "UNAUTHENTICATED", "topic list --token-file token");
+
+        Files.writeString(directory.resolve("next"), ok("user set bob --generate-password --keep-previous"));
+        ok("topic list" + bob);
+        ok("user set bob --drop-previous --admin");
+        says(7, "UNAUTHENTICATED", "topic list" + bob);
+        says(0, "bob\tenabled\tadministrator\t1", "user list --user bob --password-file next");
+        says(0, "\"administrator\":false", "user set bob --no-admin -o json");
+
+        ok("cert client bob");
+        String status = "security status --cert-file certs/user-bob.crt --key-file certs/user-bob.key";
+        ok("user disable bob");
+        says(7, "UNAUTHENTICATED", status);
+        ok("user enable bob");
+        says(0, "logged in as bob", status);
+        ok("user remove bob");
+        says(4, "there is no user bob", "user remove bob");
+    }
+
+    @Test
+    @DisplayName("a change of a quota keeps the limits that it does not name")
+    void quotas() throws Exception {
+        ok("user add carol --no-password");
+        ok("quota set carol --write-bytes 2MiB --read-bytes 3MiB --requests 5");
+
+        ok("quota set carol --requests 0 --connections 7");
+
+        assertEquals("carol\t2MiB\t3MiB\t-\t7\n", ok("quota list"));
+    }
+
+    @Test
+    @DisplayName("the mode changes, and a rule that is not enforced comes with a note")
+    void modes() throws Exception {
+        ok("security observe");
+        try {
+            says(0, "no rule is enforced", "acl add admin --allow read --group *");
+        } finally {
+            ok("security enable");
+        }
+        says(0, "security on · logged in as admin (administrator)\n\n1\trequire", "security status");
+    }
+
+    @Test
+    @DisplayName("health needs TLS but no login, and finds the TLS settings of its own node")
+    void health() throws Exception {
+        Map<String, String> container = new HashMap<>(nodeVariables);
+        container.put("QUORATE_CLIENT_LISTEN", server.clientAddress());
+
+        assertEquals(0, new CliUnderTest(directory, container).run("health").exitCode());
+        says(0, "is ready", "health --context admin --user nobody");
+        says(7, "requires TLS", "health --context plain");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "topic list --password planted, no option takes a password",
+        "topic list --password-file planted, does not exist",
+        "topic list --user alice, --user needs --password-file",
+        "topic list --ca-file admin, is not PEM",
+        "acl add admin --deny read --topic secret*, --topic-prefix",
+        "acl add admin --allow read --topic-prefix=, means all",
+        "user set admin, nothing to change",
+        "token create --valid-for 0s, every token expires"
+    })
+    @DisplayName("a mistake is refused with its cure:")
+    void mistakes(String line, String cure) {
+        says(2, cure, line);
+    }
+}
