@@ -459,7 +459,11 @@ final class AdmittedNode {
         liveness.onContact(peer);
     }
 
-    void onUntrusted(NodeId peer) {
+    void hearClock(NodeId peer, PeerMessage.Status status) {
+        status.clock().ifPresentOrElse(clock -> time.hear(peer, clock), time::hearPeerWithoutClock);
+    }
+
+    void forgetClock(NodeId peer) {
         time.forget(peer);
     }
 
@@ -482,7 +486,6 @@ final class AdmittedNode {
      * @param levelChanged whether the peer reports a different feature level than last time
      */
     void onStatus(NodeId from, PeerMessage.Status status, boolean levelChanged) {
-        status.clock().ifPresent(clock -> time.hear(from, clock));
         SortedMap<Long, Long> leads = new TreeMap<>();
         for (PeerMessage.Leadership leadership : status.leads()) {
             leads.put(leadership.groupId(), leadership.generation());

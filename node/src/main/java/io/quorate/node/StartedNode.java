@@ -433,10 +433,14 @@ final class StartedNode implements Transport.Receiver {
             LOG.warn("node {} is not admitted: it has an older state of its data directory", from.value());
             node.journal().outdated(from, "");
         }
+        // A member's votes count as soon as its stamp is written. Its clock must be known by then.
+        if (guard.hasRecordedDisk(from)) {
+            node.hearClock(from, status);
+        } else {
+            node.forgetClock(from);
+        }
         if (trusted) {
             node.onStatus(from, status, levelChanged);
-        } else {
-            node.onUntrusted(from);
         }
     }
 

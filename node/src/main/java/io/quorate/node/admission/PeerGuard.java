@@ -92,6 +92,11 @@ public final class PeerGuard {
         return member != null && !isRecorded(records.latest(), peer, member.storage());
     }
 
+    /** Whether the peer is a member with the recorded disk. The record need not be durable yet. */
+    public boolean hasRecordedDisk(NodeId peer) {
+        return members.containsKey(peer) && !isStranger(peer);
+    }
+
     /** Returns the node's disk id if it asks for admission with an empty disk. */
     public Optional<Long> asking(NodeId node) {
         return Optional.ofNullable(asking.get(node))

@@ -168,7 +168,7 @@ public final class ClusterClock {
         return new ClockReading(own, Math.max(0, steady.steadySince(own, monotonicMillis())));
     }
 
-    /** Records the clock of a trusted peer. */
+    /** Records the clock of another member. */
     public void hear(NodeId peer, ClockReading reading) {
         long monotonic = monotonicMillis();
         PeerClock known = peers.get(peer);
@@ -180,7 +180,7 @@ public final class ClusterClock {
         }
     }
 
-    /** Ignores the clock of a peer that has left or is not trusted. */
+    /** Ignores the clock of a peer that is not a member. */
     public void forget(NodeId peer) {
         peers.remove(peer);
     }
