@@ -10,7 +10,7 @@ import java.util.List;
  * @param earlier the median, or the earlier of the two
  * @param later the median, or the later of the two
  * @param isMajority whether more than half of the cluster's nodes are heard
- * @param isConfirmed whether more than half of the cluster's nodes agree with the median
+ * @param isConfirmed whether more than half of the cluster's nodes agree with the median, or all are heard
  */
 record HeardClocks(long earlier, long later, int count, boolean isMajority, boolean isConfirmed) {
     static HeardClocks of(List<Long> clocks, int nodes) {
@@ -20,7 +20,8 @@ record HeardClocks(long earlier, long later, int count, boolean isMajority, bool
         long agreeing = sorted.stream()
                 .filter(millis -> Math.abs(millis - earlier) <= ClusterClock.DIFFERENCE_MILLIS)
                 .count();
-        return new HeardClocks(earlier, sorted.get(count / 2), count, 2 * count > nodes, 2 * agreeing > nodes);
+        return new HeardClocks(
+                earlier, sorted.get(count / 2), count, 2 * count > nodes, 2 * agreeing > nodes || count >= nodes);
     }
 
     /** Whether the middle clocks are close enough to give one time. */

@@ -105,6 +105,7 @@ class ClusterClockTest {
             assertNear(NOW + expected * 1_000, clock.millis());
             assertNear(NOW + expected * 1_000, clock.earliestMillis());
             assertNear(own * 1_000 - expected * 1_000, clock.view().aheadMillis());
+            assertFalse(clock.isBeingChecked(), "no further clock can change the median");
         }
 
         @Test
