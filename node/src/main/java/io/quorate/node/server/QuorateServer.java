@@ -37,8 +37,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -54,16 +52,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one node with real sockets, files and threads. It serves gRPC on two ports and has five threads: the event loop,
- * and one each for flushes, reads, decoding and background work.
+ * Runs one node with real sockets, files and threads. It serves gRPC on two ports. One event loop decides
+ * everything, and {@link Workers} do the slow work.
  *
  * <p>A server starts once and stops once. Any thread except the node's own may call the public methods.
  */
 public final class QuorateServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(QuorateServer.class);
-    /** These threads mostly wait for the disk, so there are more of them than processors. */
-    private static final int FILES_THREADS = 16;
-
     static final Duration DEFAULT_GRACE = Duration.ofSeconds(5);
 
     /** Time limit for each step of a stop, apart from the grace period for clients. */
@@ -71,18 +66,11 @@ public final class QuorateServer implements AutoCloseable {
 
     private static final int STEPS = 8;
 
-    private static final String ANY_PORT = ":0";
-
     private final ServerOptions options;
     private final SecureRandom random = new SecureRandom();
     private final Prng prng = new Prng(random.nextLong());
     private final NettyEventLoop loop;
-    private final WorkerThread flushThread;
-    private final WorkerThread readThread;
-    private final WorkerThread decodeThread;
-    private final WorkerThread loginThread;
-    private final WorkerThread backgroundThread;
-    private final WorkerThread filesThreads;
+    private final Workers workers;
     private final Entrances entrances;
     private final Optional<FirstAdministrator> firstAdministrator;
     private final GrpcTransport transport;
@@ -123,12 +111,7 @@ public final class QuorateServer implements AutoCloseable {
                 .map(config -> NodeTls.load(config, settings.clusterId(), self))
                 .orElse(NodeTls.OFF);
         this.loop = new NettyEventLoop(threads + "loop", this::fail);
-        this.flushThread = new WorkerThread(threads + "flush", this::fail);
-        this.readThread = new WorkerThread(threads + "read", this::fail);
-        this.decodeThread = new WorkerThread(threads + "decode", this::fail);
-        this.loginThread = new WorkerThread(threads + "login", this::fail);
-        this.backgroundThread = new WorkerThread(threads + "background", this::fail);
-        this.filesThreads = new WorkerThread(threads + "files", FILES_THREADS, this::fail);
+        this.workers = Workers.named(threads, this::fail);
         this.entrances = new Entrances(options, tls, loop, ServerThreads.forWork(threads + "tls", this::fail));
         this.transport = new GrpcTransport(
                 settings.clusterId(),
@@ -139,8 +122,8 @@ public final class QuorateServer implements AutoCloseable {
                 loop,
                 tls,
                 prng.split());
-        this.access = new AccessGuard(settings.clusterId(), loop, loginThread, random::nextBytes);
-        this.log = new LogGrpcService(this::api, loop, decodeThread, settings.maxTopicBatchBytes());
+        this.access = new AccessGuard(settings.clusterId(), loop, workers.login(), random::nextBytes);
+        this.log = new LogGrpcService(this::api, loop, workers.decode(), settings.maxTopicBatchBytes());
         this.groups = new GroupGrpcService(this::api, loop);
         this.unread = new UnreadBudget(options.maxUnreadBytes(), loop);
         this.health = new HealthReporter(loop);
@@ -268,7 +251,7 @@ public final class QuorateServer implements AutoCloseable {
                         () -> runtime().security(),
                         () -> Caller.current().user().orElse(""),
                         loop,
-                        loginThread,
+                        workers.login(),
                         random::nextBytes),
                 new ClusterGrpcService(this::api, ServerVersion.current()));
         entrances.start();
@@ -277,7 +260,7 @@ public final class QuorateServer implements AutoCloseable {
                 new Listeners(options, entrances, loop, transport, unread, clientGate, access, quotaOf, services);
         clientServer = listeners.openForClients(health);
         peerServer = listeners.openForPeers(peerGate);
-        settings = withActualPorts(settings, clientServer.getPort(), peerServer.getPort());
+        settings = options.settingsWith(clientServer.getPort(), peerServer.getPort());
         peerGate.open();
         onLoop(() -> startRuntime(wrap));
         http = metrics.map(counted -> new HttpPorts(
@@ -290,7 +273,7 @@ public final class QuorateServer implements AutoCloseable {
         http.ifPresent(HttpPorts::open);
         clientGate.open();
         loop.execute(() -> health.watch(this::api));
-        backgroundThread.execute(this::prepare);
+        workers.background().execute(this::prepare);
         if (!settings.fileRoom().equals(FileRoom.UNLIMITED)) {
             LOG.info(
                     "node {} may have {} files open (ulimit -n): up to {} logs keep theirs open at a time",
@@ -329,10 +312,10 @@ public final class QuorateServer implements AutoCloseable {
                         loop,
                         new NioDisk(),
                         options.dataDirectory(),
-                        flushThread,
-                        readThread,
-                        backgroundThread,
-                        filesThreads,
+                        workers.flush(),
+                        workers.read(),
+                        workers.background(),
+                        workers.files(),
                         transport,
                         prng.split(),
                         metrics.map(ReplicaObserver.class::cast).orElse(ReplicaObserver.NONE),
@@ -390,34 +373,6 @@ public final class QuorateServer implements AutoCloseable {
         });
     }
 
-    private static NodeSettings withActualPorts(NodeSettings settings, int clientPort, int peerPort) {
-        SortedMap<NodeId, String> peers = new TreeMap<>(settings.peerAddresses());
-        peers.computeIfPresent(settings.nodeId(), (self, address) -> withActualPort(address, peerPort));
-        return new NodeSettings(
-                settings.clusterId(),
-                settings.nodeId(),
-                peers,
-                withActualPort(settings.clientAddress(), clientPort),
-                settings.tickMillis(),
-                settings.raft(),
-                settings.logStore(),
-                settings.disk(),
-                settings.housekeepingMillis(),
-                settings.maxBatchBytes(),
-                settings.maxInflightBytes(),
-                settings.maxTailBytes(),
-                settings.maxEventBytes(),
-                settings.scrub(),
-                settings.joins(),
-                settings.fileRoom());
-    }
-
-    private static String withActualPort(String address, int port) {
-        return address.endsWith(ANY_PORT)
-                ? address.substring(0, address.length() - ANY_PORT.length() + 1) + port
-                : address;
-    }
-
     /** Stops the server in order: clients, runtime, peers, threads. It also works after a partial start. */
     private final class Shutdown {
         private final Duration grace;
@@ -452,9 +407,7 @@ public final class QuorateServer implements AutoCloseable {
                 peerServer.shutdownNow();
                 await(STEP_TIMEOUT, peerServer::awaitTermination);
             }
-            for (WorkerThread worker : new WorkerThread[] {
-                flushThread, readThread, filesThreads, backgroundThread, decodeThread, loginThread
-            }) {
+            for (WorkerThread worker : workers.all()) {
                 await(STEP_TIMEOUT, (time, unit) -> worker.close(Duration.of(time, unit.toChronoUnit())));
             }
             await(STEP_TIMEOUT, entrances::close);

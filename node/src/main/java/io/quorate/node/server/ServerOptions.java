@@ -6,11 +6,14 @@ import io.quorate.node.config.HostPort;
 import io.quorate.node.config.NodeConfig;
 import io.quorate.node.config.TlsConfig;
 import io.quorate.node.http.HttpOptions;
+import io.quorate.raft.log.NodeId;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.Security;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -44,6 +47,8 @@ public record ServerOptions(
         Optional<TlsConfig> tls,
         Optional<Path> adminFile,
         int maxConnections) {
+    private static final String ANY_PORT = ":0";
+
     static {
         // Java caches failed name lookups for 10 s and successful ones for 30 s. That is too long, because nodes start
         // in any order and may come back at other addresses. This must run before the process looks up any name.
@@ -153,6 +158,35 @@ public record ServerOptions(
                 tls,
                 adminFile,
                 maxConnections);
+    }
+
+    /** Returns the settings with the ports that were bound in place of port 0. */
+    NodeSettings settingsWith(int clientPort, int peerPort) {
+        SortedMap<NodeId, String> peers = new TreeMap<>(settings.peerAddresses());
+        peers.computeIfPresent(settings.nodeId(), (self, address) -> withActualPort(address, peerPort));
+        return new NodeSettings(
+                settings.clusterId(),
+                settings.nodeId(),
+                peers,
+                withActualPort(settings.clientAddress(), clientPort),
+                settings.tickMillis(),
+                settings.raft(),
+                settings.logStore(),
+                settings.disk(),
+                settings.housekeepingMillis(),
+                settings.maxBatchBytes(),
+                settings.maxInflightBytes(),
+                settings.maxTailBytes(),
+                settings.maxEventBytes(),
+                settings.scrub(),
+                settings.joins(),
+                settings.fileRoom());
+    }
+
+    private static String withActualPort(String address, int port) {
+        return address.endsWith(ANY_PORT)
+                ? address.substring(0, address.length() - ANY_PORT.length() + 1) + port
+                : address;
     }
 
     /** Whether other machines may be able to reach any of the ports. */

@@ -14,10 +14,7 @@ import io.quorate.node.config.TlsMode;
 import io.quorate.raft.log.NodeId;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Consumer;
 import javax.net.ssl.SSLSession;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,7 +29,6 @@ public final class NodeTls {
     private final String provider;
     private final Optional<TlsFiles> files;
     private final CertifiedConnections connections = new CertifiedConnections();
-    private final List<Consumer<TlsMaterial>> listeners = new CopyOnWriteArrayList<>();
     private volatile Instant refreshed = Instant.now();
 
     private NodeTls(TlsMode mode, String provider, Optional<TlsFiles> files) {
@@ -77,22 +73,12 @@ public final class NodeTls {
         return files.map(TlsFiles::problem).orElse("");
     }
 
-    /** The listener runs on the thread that refreshes. */
-    public void onReload(Consumer<TlsMaterial> listener) {
-        listeners.add(listener);
-    }
-
     /** Takes over changed files, and checks the open connections. It blocks on the disk. One thread at a time. */
     public void refresh(Instant now) {
         refreshed = now;
         files.ifPresent(followed -> {
-            TlsMaterial before = followed.material();
             followed.refresh(now);
-            TlsMaterial current = followed.material();
-            connections.check(current, now);
-            if (current != before) {
-                listeners.forEach(listener -> listener.accept(current));
-            }
+            connections.check(followed.material(), now);
         });
     }
 
