@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServiceDescriptor;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.grpc.reflection.v1.ServerReflectionResponse;
+import io.grpc.reflection.v1.ServiceResponse;
+import io.quorate.node.testing.Await;
+import io.quorate.v1.SecurityServiceGrpc;
+import io.quorate.wire.tls.CertificateAuthority;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.function.Executable;
+
+/** Makes one test for each method and each route that a running node lists, and tries it with every kind of caller. */
+final class AccessMatrix {
+    private static final String UNAUTHENTICATED = "UNAUTHENTICATED";
+    private static final String DENIED = "PERMISSION_DENIED";
+
+    /** Outcomes that only a service gives. Some samples are meant to fail there, so that they destroy nothing. */
+    private static final Pattern SERVED = Pattern.compile(
+            "OK|NOT?_LEADER|INVALID_ARGUMENT|CORRUPT_BATCH|CHANGE_REFUSED|GROUP_NOT_EMPTY|(TOPIC|UNKNOWN)_\\w+");
+
+    private record Row(String name, String needs, String sample) {
+        List<String> rights() {
+            return needs.contains(" ") ? List.of(needs.split(", ", 0)) : List.of();
+        }
+    }
+
+    private interface Request {
+        CompletableFuture<? extends Guest.Answer<?>> sendAs(Guest caller);
+    }
+
+    private final ClosedCluster cluster;
+    private final List<Row> rows;
+    private final Map<String, Guest> withoutLogin = new LinkedHashMap<>();
+    private final Map<String, Guest> withoutHandshake = new LinkedHashMap<>();
+    private final Map<String, Guest> users = new LinkedHashMap<>();
+    private final Guest certified;
+
+    AccessMatrix(ClosedCluster cluster) throws Exception {
+        this.cluster = cluster;
+        this.rows = Files.readAllLines(Path.of("src/test/resources/access-matrix.txt")).stream()
+                .filter(line -> !line.startsWith("#"))
+                .map(line -> line.split(" *\\| *", 0))
+                .map(cells -> new Row(cells[0], cells[1], cells[2]))
+                .toList();
+        CertificateAuthority authority = cluster.certificates.authority;
+        Instant now = Instant.now();
+        Guest expired = cluster.token("admin", 1);
+        Await.until("the token expires", () -> expired.ask(SecurityServiceGrpc.getWhoAmIMethod(), "{}")
+                .outcome()
+                .equals(UNAUTHENTICATED));
+        certified = cluster.showing(authority.issueUser("admin"));
+        withoutLogin.put("no credentials", cluster.stranger);
+        withoutLogin.put("wrong password", cluster.stranger.withPassword("admin", "a wrong password"));
+        withoutLogin.put("expired token", expired);
+        withoutLogin.put(
+                "SAN of another cluster",
+                cluster.showing(authority.forCluster("other").issueUser("admin")));
+        withoutLogin.put("SAN of a node", cluster.showing(authority.issueNode(1, List.of("127.0.0.1"))));
+        withoutHandshake.put(
+                "wrong authority",
+                cluster.showing(
+                        CertificateAuthority.create(ServerCluster.CLUSTER_ID).issueUser("admin")));
+        withoutHandshake.put(
+                "expired certificate",
+                cluster.showing(authority
+                        .validBetween(now.minusSeconds(120), now.minusSeconds(60))
+                        .issueUser("admin")));
+    }
+
+    List<MethodDescriptor<?, ?>> methods() throws ReflectiveOperationException {
+        List<MethodDescriptor<?, ?>> methods = new ArrayList<>();
+        ServerReflectionResponse listing = cluster.admin
+                .ask(ServerReflectionGrpc.getServerReflectionInfoMethod(), "{listServices: all}")
+                .value();
+        for (ServiceResponse service : listing.getListServicesResponse().getServiceList()) {
+            Class<?> stubs = Class.forName("io." + service.getName() + "Grpc");
+            methods.addAll(
+                    ((ServiceDescriptor) stubs.getMethod("getServiceDescriptor").invoke(null)).getMethods());
+        }
+        return methods;
+    }
+
+    Stream<DynamicTest> ofMethods() throws ReflectiveOperationException {
+        return methods().stream()
+                .map(method -> DynamicTest.dynamicTest(method.getFullMethodName(), () -> {
+                    List<Row> own = rowsOf(method.getBareMethodName());
+                    own.forEach(row -> check(row, caller -> caller.send(method, Guest.parse(method, row.sample()))));
+                    if (method.getType().clientSendsOneMessage()) {
+                        otherCases(Guest.parse(method, own.get(0).sample()))
+                                .forEach(request -> check(own.get(0), caller -> caller.send(method, request)));
+                    }
+                }));
+    }
+
+    private static List<Message> otherCases(Message sample) {
+        List<Message> variants = new ArrayList<>();
+        for (FieldDescriptor field : sample.getDescriptorForType().getFields()) {
+            if (field.getRealContainingOneof() != null && !sample.hasField(field)) {
+                variants.add(sample.toBuilder()
+                        .setField(field, sample.getField(field))
+                        .build());
+            } else if (sample.getField(field) instanceof List<?> list
+                    && !list.isEmpty()
+                    && list.get(0) instanceof Message part) {
+                otherCases(part)
+                        .forEach(other -> variants.add(sample.toBuilder()
+                                .setRepeatedField(field, 0, other)
+                                .build()));
+            }
+        }
+        return variants;
+    }
+
+    Stream<DynamicTest> ofRoutes() {
+        String description =
+                cluster.admin.fetch("GET", "/openapi.json", "").join().value();
+        List<DynamicTest> tests = new ArrayList<>();
+        JsonObject paths = JsonParser.parseString(description).getAsJsonObject().getAsJsonObject("paths");
+        for (String path : paths.keySet()) {
+            paths.getAsJsonObject(path).asMap().forEach((verb, operation) -> {
+                String method = verb.toUpperCase(Locale.ROOT);
+                String name = operation.getAsJsonObject().get("operationId").getAsString();
+                tests.add(DynamicTest.dynamicTest(method + " " + path, () -> rowsOf(name)
+                        .forEach(row -> check(row, overHttp(method, path, row)))));
+            });
+        }
+        return tests.stream();
+    }
+
+    private static Request overHttp(String method, String template, Row row) {
+        JsonObject fields = JsonParser.parseString(row.sample()).getAsJsonObject();
+        String path = Pattern.compile("\\{(\\w+)}")
+                .matcher(template.replace("{partition}", "0"))
+                .replaceAll(variable -> fields.remove(variable.group(1)).getAsString());
+        if (method.equals("POST") || method.equals("PATCH")) {
+            JsonElement body = row.name().equals("Append") ? fields.get("records") : fields;
+            return caller -> caller.fetch(method, path, body.toString());
+        }
+        String query = fields.keySet().stream()
+                .map(name -> name + "=" + fields.get(name).getAsString())
+                .collect(Collectors.joining("&"));
+        return caller -> caller.fetch(method, path + "?" + query, "");
+    }
+
+    private List<Row> rowsOf(String name) {
+        List<Row> own = rows.stream().filter(row -> row.name().equals(name)).toList();
+        assertFalse(own.isEmpty(), name + " has no row in access-matrix.txt");
+        return own;
+    }
+
+    /** All callers send at once, because each refusal waits for the metadata leader. */
+    private void check(Row row, Request request) {
+        List<Executable> checks = new ArrayList<>();
+        String forStrangers = row.needs().equals("nothing") ? Guest.OK : UNAUTHENTICATED;
+        withoutLogin.forEach((kind, caller) -> checks.add(expect(kind, request, caller, forStrangers::equals)));
+        withoutHandshake.forEach(
+                (kind, caller) -> checks.add(expect(kind, request, caller, Guest.NO_CONNECTION::equals)));
+        for (String right : row.rights()) {
+            String kind = "all but " + right;
+            Guest lacking = users.computeIfAbsent(kind, absent -> cluster.userWithout("u" + users.size(), right));
+            checks.add(expect(kind, request, lacking, DENIED::equals));
+        }
+        Guest entitled = users.computeIfAbsent(
+                row.needs(),
+                absent -> cluster.user("u" + users.size(), row.rights().toArray(String[]::new)));
+        checks.add(expect("just the rights", request, entitled, SERVED.asMatchPredicate()));
+        checks.add(expect("right certificate", request, certified, SERVED.asMatchPredicate()));
+        Assertions.assertAll(row.toString(), checks);
+    }
+
+    private static Executable expect(String kind, Request request, Guest caller, Predicate<String> outcome) {
+        CompletableFuture<? extends Guest.Answer<?>> answer = request.sendAs(caller);
+        return () -> assertTrue(outcome.test(answer.get().outcome()), () -> kind + ": " + answer.join());
+    }
+}
