@@ -115,13 +115,16 @@ public final class Caller {
 
     /** Checks the login when the call starts. */
     void admit(Consumer<Optional<Refusal>> then) {
-        check(this::loginObjection, then);
+        check(this::loginObjection, 0, then);
     }
 
     /** Checks a request. The rights are worked out again if the registry had to catch up. */
-    void require(Supplier<List<Right>> needed, Consumer<Optional<Refusal>> then) {
+    void require(Supplier<List<Right>> needed, long requestBytes, Consumer<Optional<Refusal>> then) {
         // In the mode observe, the start of the call has already reported a missing login.
-        check(() -> loginObjection().filter(found -> isRestricted()).or(() -> objectionTo(needed.get())), then);
+        check(
+                () -> loginObjection().filter(found -> isRestricted()).or(() -> objectionTo(needed.get())),
+                requestBytes,
+                then);
     }
 
     /** Notes the rights that a stream needs from now on. */
@@ -136,7 +139,10 @@ public final class Caller {
             then.accept(Optional.empty());
         } else {
             permits.add(permit);
-            check(() -> objectionTo(List.of(right)), then);
+            check(
+                    () -> objectionTo(List.of(right)),
+                    2L * right.resource().name().length(),
+                    then);
         }
     }
 
@@ -180,7 +186,7 @@ public final class Caller {
                 : refusal;
     }
 
-    private void check(Supplier<Optional<Objection>> objection, Consumer<Optional<Refusal>> then) {
+    private void check(Supplier<Optional<Objection>> objection, long heldBytes, Consumer<Optional<Refusal>> then) {
         Optional<Refusal> outage = outage();
         if (outage.isPresent() || isOff()) {
             then.accept(outage);
@@ -188,6 +194,7 @@ public final class Caller {
             secondLook.check(
                     objection,
                     found -> found.isEmpty() || user().isEmpty() || !isRestricted(),
+                    heldBytes,
                     found -> then.accept(found.flatMap(this::enforce)));
         }
     }

@@ -14,6 +14,7 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.rpc.CallGate;
 import io.quorate.node.rpc.ErrorMapping;
+import io.quorate.node.rpc.guard.RequestGuard;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.v1.GroupServiceGrpc;
 import java.util.List;
@@ -85,7 +86,7 @@ final class GuardedCall<Q, P> extends SimpleForwardingServerCall<Q, P> {
 
     private void authorise(Q request, Runnable serve) {
         events.pause();
-        caller().require(() -> rightsOf(request), unlessRefused(() -> {
+        caller().require(() -> rightsOf(request), RequestGuard.requestHeapBytes(), unlessRefused(() -> {
             if (isStream()) {
                 caller().keep(rightsOf(request));
             }

@@ -217,17 +217,21 @@ final class MethodRules {
         return user.isEmpty() || caller.is(user);
     }
 
-    @SuppressWarnings("deprecation") // Many tools know only the older version of reflection.
     private static List<MethodRule<?, ?>> standard() {
         return List.of(
                 anyUser(HealthGrpc.getCheckMethod()).openTo(EVERYBODY),
                 // Strangers must not hold streams open.
                 anyUser(HealthGrpc.getWatchMethod()).openTo(USERS_DURING_OUTAGE),
-                needs(ServerReflectionGrpc.getServerReflectionInfoMethod(), request -> DESCRIBE_CLUSTER)
-                        .openTo(USERS_DURING_OUTAGE),
-                needs(
-                                io.grpc.reflection.v1alpha.ServerReflectionGrpc.getServerReflectionInfoMethod(),
-                                request -> DESCRIBE_CLUSTER)
-                        .openTo(USERS_DURING_OUTAGE));
+                reflection("v1"),
+                reflection("v1alpha"));
+    }
+
+    /** gRPC serves both versions with the messages of the newer one. */
+    private static MethodRule<?, ?> reflection(String version) {
+        String name = "grpc.reflection." + version + ".ServerReflection/ServerReflectionInfo";
+        var method = ServerReflectionGrpc.getServerReflectionInfoMethod().toBuilder()
+                .setFullMethodName(name)
+                .build();
+        return needs(method, request -> DESCRIBE_CLUSTER).openTo(USERS_DURING_OUTAGE);
     }
 }

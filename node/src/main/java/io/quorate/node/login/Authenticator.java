@@ -45,14 +45,14 @@ public final class Authenticator {
         this.passwords = new Passwords(security, loop, hashing, random);
     }
 
-    /** Answers at once, unless the credentials are new to this node or wrong. A login may have ended already. */
+    /** Answers at once, unless the credentials are new to this node or wrong. */
     public void identify(Metadata headers, Origin origin, Consumer<Identity> then) {
         Iterable<String> values = headers.getAll(AUTHORIZATION);
         if (values == null) {
             origin.certificate()
                     .ifPresentOrElse(
-                            certificate ->
-                                    secondLook.check(() -> byCertificate(certificate), Login.class::isInstance, then),
+                            certificate -> secondLook.check(
+                                    () -> byCertificate(certificate), Login.class::isInstance, 0, then),
                             () -> then.accept(Stranger.WITHOUT_CREDENTIALS));
             return;
         }
@@ -62,7 +62,7 @@ public final class Authenticator {
         } else if (!header.matches()) {
             then.accept(Stranger.MALFORMED);
         } else if (header.group(1).equalsIgnoreCase("bearer")) {
-            secondLook.check(() -> byToken(header.group(2)), Login.class::isInstance, then);
+            secondLook.check(() -> byToken(header.group(2)), Login.class::isInstance, 0, then);
         } else {
             byPassword(header.group(2), origin, then);
         }
@@ -71,7 +71,7 @@ public final class Authenticator {
     private Identity byCertificate(ClientCertificate certificate) {
         return certificate
                 .loginTo(cluster, security.state())
-                .map(Identity.class::cast)
+                .map(this::unlessEnded)
                 .orElseGet(() ->
                         Stranger.rejected("", "the certificate does not identify one user: " + certificate.sans()));
     }
@@ -81,8 +81,13 @@ public final class Authenticator {
         return Token.idOf(text)
                 .flatMap(state::token)
                 .filter(token -> token.matches(text))
-                .<Identity>flatMap(token -> state.user(token.user()).map(user -> Login.of(user, token)))
+                .flatMap(token -> state.user(token.user()).map(user -> Login.of(user, token)))
+                .map(this::unlessEnded)
                 .orElseGet(() -> Stranger.rejected("", "unknown or revoked token"));
+    }
+
+    private Identity unlessEnded(Login login) {
+        return login.whyInvalid(security).map(Identity.class::cast).orElse(login);
     }
 
     private void byPassword(String base64, Origin origin, Consumer<Identity> then) {

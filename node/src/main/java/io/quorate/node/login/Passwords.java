@@ -58,6 +58,10 @@ final class Passwords {
     private final Executor hashing;
     private final Supplier<HashFunction> fingerprints;
     private final GuessLimit byUser;
+
+    /** Unknown names count alike, but apart: a flood of them must not push real users out of the table. */
+    private final GuessLimit byUnknownUser;
+
     private final GuessLimit byAddress;
     private final WaitingLogins waiting = new WaitingLogins();
     private final Map<HashCode, Login> proven = new RecentMap<>();
@@ -77,6 +81,7 @@ final class Passwords {
         // A node without passwords never loads the JDK's cryptography.
         this.fingerprints = Suppliers.memoize(() -> Hashing.hmacSha256(key));
         this.byUser = new GuessLimit(GUESSES_PER_USER, loop.clock());
+        this.byUnknownUser = new GuessLimit(GUESSES_PER_USER, loop.clock());
         this.byAddress = new GuessLimit(GUESSES_PER_ADDRESS, loop.clock());
     }
 
@@ -88,7 +93,7 @@ final class Passwords {
         String connection = origin.connection() + " " + user;
         // Any other password ends the exemption, because a guesser may have got the port of a closed connection.
         boolean exempt = fingerprint.equals(shown.remove(connection)) || counted.containsKey(fingerprint);
-        if (!exempt && !byUser.allows(attempt.source())) {
+        if (!exempt && !limitOf(user).allows(attempt.source())) {
             then.accept(slowed(user));
             return;
         }
@@ -106,15 +111,15 @@ final class Passwords {
         }
     }
 
+    private GuessLimit limitOf(String user) {
+        return security.state().user(user).isPresent() ? byUser : byUnknownUser;
+    }
+
     private void checkUnknown(Attempt attempt, String password, Consumer<Identity> then) {
-        boolean allowed = byAddress.allows(attempt.network());
-        // A flood of invented names must not push the counts of real users out of the table.
-        boolean counts = (allowed && waiting.hasRoom(attempt.network(), attempt.fingerprint()))
-                || security.state().user(attempt.user()).isPresent();
-        if (counts && counted.putIfAbsent(attempt.fingerprint(), NOT_HASHED) == null) {
-            byUser.count(attempt.source());
+        if (counted.putIfAbsent(attempt.fingerprint(), NOT_HASHED) == null) {
+            limitOf(attempt.user()).count(attempt.source());
         }
-        if (!allowed) {
+        if (!byAddress.allows(attempt.network())) {
             then.accept(slowed(attempt.user()));
         } else if (!waiting.hasRoom(attempt.network(), attempt.fingerprint())) {
             then.accept(WaitingLogins.OVERLOADED);

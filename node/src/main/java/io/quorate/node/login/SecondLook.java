@@ -11,26 +11,32 @@ import java.util.function.Supplier;
  * works on every node. Event loop only.
  */
 public final class SecondLook {
-    /** Strangers can make checks fail. Beyond this many, the first result counts. */
-    private static final int MAX_WAITING = 16_384;
+    /** Strangers can make checks fail. Beyond this much memory, the first result counts. */
+    private static final long MAX_WAITING_BYTES = 32 << 20;
+
+    private static final int CHECK_BYTES = 2 << 10;
 
     private final Security security;
-    private int waiting;
+    private long waitingBytes;
 
     public SecondLook(Security security) {
         this.security = security;
     }
 
-    /** Passes on the result of the check: at once if it is final, otherwise that of a second check. */
-    public <T> void check(Supplier<T> check, Predicate<T> isFinal, Consumer<T> then) {
+    /**
+     * Passes on the result of the check: at once if it is final, otherwise that of a second check.
+     *
+     * @param heldBytes the heap of the request that would wait
+     */
+    public <T> void check(Supplier<T> check, Predicate<T> isFinal, long heldBytes, Consumer<T> then) {
         T first = check.get();
-        if (isFinal.test(first) || waiting >= MAX_WAITING) {
+        if (isFinal.test(first) || waitingBytes >= MAX_WAITING_BYTES) {
             then.accept(first);
             return;
         }
-        waiting++;
+        waitingBytes += CHECK_BYTES + heldBytes;
         security.whenCurrent(() -> {
-            waiting--;
+            waitingBytes -= CHECK_BYTES + heldBytes;
             then.accept(check.get());
         });
     }

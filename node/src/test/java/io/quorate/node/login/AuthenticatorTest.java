@@ -166,6 +166,7 @@ class AuthenticatorTest {
                 outcome(identify(headers("Bearer qrt_" + token.id() + "_" + "0".repeat(64)), from(HOME))));
         security.nowMillis++;
         assertEquals("token " + token.id() + " has expired", outcome(login));
+        assertInstanceOf(Stranger.class, identify(headers("Bearer " + text), from(HOME)));
     }
 
     @Test
@@ -196,6 +197,20 @@ class AuthenticatorTest {
                 certified("uri:urn:quorate:theirs:user:ann"))) {
             assertInstanceOf(Stranger.class, identify(new Metadata(), other), other.toString());
         }
+    }
+
+    @Test
+    @DisplayName("lets only a limited amount of memory wait for news from the metadata leader")
+    void boundedSecondLook() {
+        SecondLook look = new SecondLook(security);
+        List<String> answered = new ArrayList<>();
+
+        look.check(() -> "large", result -> false, 32 << 20, answered::add);
+        look.check(() -> "beyond the limit", result -> false, 0, answered::add);
+        loop.runAll();
+        look.check(() -> "waits again", result -> false, 0, answered::add);
+
+        assertEquals(List.of("beyond the limit", "large"), answered);
     }
 
     @Test

@@ -61,7 +61,8 @@ public final class RequestGuard {
 
     /** Estimates the heap that the current call's last request takes. That can be many times its size on the wire. */
     public static long requestHeapBytes() {
-        return UnfinishedRequests.upload().parsedBytes;
+        UnfinishedRequests.Upload upload = UnfinishedRequests.upload();
+        return upload == null ? 0 : upload.parsedBytes;
     }
 
     private void add(ServerServiceDefinition service, boolean forPeers) {
