@@ -39,7 +39,7 @@ class ArchitectureTest {
             List.of("group", "disk", "replica", "partition", "repair", "hosting", "warmup");
 
     /** The internal packages of the log store. Each uses only those before it. */
-    private static final List<String> LOG_STORE = List.of("format", "write", "recovery", "log", "inspect");
+    private static final List<String> LOG_STORE = List.of("format", "write", "journal", "recovery", "log", "inspect");
 
     private static final String[] GRPC_AND_PROTOBUF = {
         "io.grpc..", "com.google.protobuf..", "io.quorate.v1..", "io.quorate.internal.v1.."

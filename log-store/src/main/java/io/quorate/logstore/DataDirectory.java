@@ -13,7 +13,8 @@ import java.util.List;
  * A node's data directory. Opening it checks its owner and locks it against other processes.
  * <pre>
  * LOCK            locked while a node runs
- * IDENTITY        cluster, node and disk id; written once
+ * IDENTITY        cluster, node and disk id, and whether there is a journal
+ * journal/        the newest terms, votes and entries of all groups, see {@link Journal}
  * STAMPS          the starts on this directory, see {@link Stamps}
  * ORIGINAL-…      tells the directory from a copy, see {@code OriginalFile}
  * groups/&lt;id&gt;/    the log of one group, see {@link LogStore}
@@ -51,7 +52,7 @@ public final class DataDirectory implements AutoCloseable {
      * @throws CorruptLogException if the identity is damaged, or missing although there is data
      */
     public static DataDirectory open(Disk disk, Path root, String clusterId, int nodeId, long newIncarnation) {
-        IdentityFile wanted = new IdentityFile(new StoreIdentity(clusterId, nodeId, 0), newIncarnation);
+        IdentityFile wanted = new IdentityFile(new StoreIdentity(clusterId, nodeId, 0), newIncarnation, false);
         try {
             disk.createDirectories(root);
             disk.createDirectories(root.resolve(GROUPS));
@@ -120,6 +121,10 @@ public final class DataDirectory implements AutoCloseable {
 
     /** The directory of a group's log. This call does not create it. */
     public Path groupDirectory(long groupId) {
+        return groupDirectory(root, groupId);
+    }
+
+    static Path groupDirectory(Path root, long groupId) {
         if (groupId < 0) {
             throw new IllegalArgumentException("group " + groupId);
         }

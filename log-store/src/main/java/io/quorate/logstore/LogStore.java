@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.logstore;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.logstore.internal.format.FrameFormat;
 import io.quorate.logstore.internal.format.HardStateFile;
+import io.quorate.logstore.internal.format.SegmentExtent;
 import io.quorate.logstore.internal.format.SegmentHeader;
 import io.quorate.logstore.internal.format.SegmentList;
 import io.quorate.logstore.internal.format.SnapshotFiles;
 import io.quorate.logstore.internal.inspect.OverlayDisk;
+import io.quorate.logstore.internal.journal.JournaledLog;
+import io.quorate.logstore.internal.journal.YoungEntries;
 import io.quorate.logstore.internal.log.EntryReader;
 import io.quorate.logstore.internal.log.KnownDamage;
 import io.quorate.logstore.internal.log.PlannedCut;
@@ -30,6 +35,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The durable log and hard state of one group.
@@ -47,6 +53,10 @@ import java.util.concurrent.Executor;
  * {@link #resetTo} and {@link #repair} then change nothing and throw {@link DiskFullException}. Term and vote are
  * overwritten in place and need no space. Cuts and trims free space.
  *
+ * <p><b>With a {@link Journal}</b> that is on, term and vote go there, and so do the entries of
+ * {@link #appendToJournal}. Reads see such young entries like all others. The files of a new log are made only when a
+ * call needs them.
+ *
  * <p>This class is the contract of the store. The work is done by {@code SegmentedLog}, {@code SnapshotFiles},
  * {@code Repair} and {@code KnownDamage}.
  */
@@ -55,6 +65,9 @@ public final class LogStore implements AutoCloseable {
     public static final long DIGEST_OF_NOTHING = FrameFormat.NO_ENTRIES;
 
     private static final int IN_MEMORY_BUFFER_BYTES = 64 << 10;
+    private static final RecoveryReport WITHOUT_FILES = new RecoveryReport(false, 0, -1, false, 0, 0, 0, 0);
+    private static final List<SegmentInfo> EMPTY_SEGMENT =
+            List.of(new SegmentInfo(1, 0, 0, 0, SegmentHeader.BYTES, Long.MIN_VALUE, false, DIGEST_OF_NOTHING));
 
     private final Disk disk;
     private final Path directory;
@@ -62,10 +75,27 @@ public final class LogStore implements AutoCloseable {
     private final LogStoreConfig config;
     private final Executor executor;
     private final FrameWriter writer;
+    private final Journal journal;
+    private final JournaledLog journaled;
+
+    /** Keeps a thread that settles young entries apart from other changes to the end of the segments. */
+    private final Object writeLock = new Object();
+
     private final Object snapshotLock = new Object();
 
-    /** Replaced when the log is reopened after a reset or a repair. */
-    private volatile Open open;
+    /** Null while the log has no files. Replaced when the log is reopened after a reset or a repair. */
+    private volatile @Nullable Open open;
+
+    private volatile RecoveredLog recovered;
+
+    /** True while the files have changes that the journal does not know. {@link #force} ends that. */
+    private volatile boolean isAheadOfJournal;
+
+    private volatile boolean isSettling;
+    private volatile boolean isClosed;
+
+    /** The fault that kept the files from being made. Later faults are kept by {@link Background}. */
+    private volatile @Nullable StorageException creationFailure;
 
     /** True from closing the log for a reset or repair until it is open again. A shortage can delay that. */
     private volatile boolean needsReopen;
@@ -80,8 +110,12 @@ public final class LogStore implements AutoCloseable {
             EntryReader reader,
             HardStateFile hardState,
             SnapshotFiles snapshots,
-            RecoveredLog recovered,
-            RecoveryReport report) {}
+            RecoveryReport report,
+            boolean wasIntact) {
+        SegmentExtent end() {
+            return log.segments().active().extent();
+        }
+    }
 
     private LogStore(
             Disk disk,
@@ -89,20 +123,28 @@ public final class LogStore implements AutoCloseable {
             StoreIdentity identity,
             LogStoreConfig config,
             Executor executor,
-            WriteBuffer buffer)
+            Journal journal)
             throws IOException {
         this.disk = disk;
         this.directory = directory;
         this.identity = identity;
         this.config = config;
         this.executor = executor;
-        this.writer = buffer.writer();
-        this.open = recover();
+        this.writer = journal.writer();
+        this.journal = journal;
+        this.journaled = journal.rounds().logOf(identity.groupId());
+        this.recovered = RecoveredLog.empty();
+        if (journaled.isOn() && journaled.young().settled().index() == 0 && !disk.exists(directory)) {
+            recovered = journaled.recoveredAfter(recovered.terms());
+        } else {
+            open = recover();
+        }
+        journaled.setSettler(this::settle);
     }
 
     private Open recover() throws IOException {
         try (Disk.Hold held = disk.hold()) {
-            return open(Recovery.run(disk, directory, identity, config, writer));
+            return open(Recovery.run(disk, directory, identity, config, writer, journaled));
         }
     }
 
@@ -110,14 +152,21 @@ public final class LogStore implements AutoCloseable {
         Background background = new Background(executor);
         SegmentedLog log = open(result, background);
         damage.reset(result.damage());
+        journaled.adopt(result.hardState().state());
+        if (result.damage().isEmpty()) {
+            journaled.settledTo(log.segments().active().extent());
+            recovered = journaled.recoveredAfter(result.terms());
+        } else {
+            recovered = new RecoveredLog(journaled.state(), result.terms(), result.nextOffset());
+        }
         return new Open(
                 background,
                 log,
                 log.reader(),
                 result.hardState(),
                 result.snapshots(),
-                new RecoveredLog(result.hardState().state(), result.terms(), result.nextOffset()),
-                result.report());
+                result.report(),
+                result.damage().isEmpty());
     }
 
     private SegmentedLog open(Recovery.Result recovered, Background background) throws IOException {
@@ -133,7 +182,8 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Opens or creates the log in {@code directory}, recovers it, and forces the recovered data.
+     * Opens or creates the log in {@code directory}, recovers it, and forces the recovered data. The logs of a data
+     * directory with a journal must be opened by {@link Journal#openLog} instead.
      *
      * @param background runs work off the write path, such as zero-filling ahead
      * @param buffer the buffer of the writing thread, shared by all its stores. It decides whether writes bypass the
@@ -150,8 +200,24 @@ public final class LogStore implements AutoCloseable {
             LogStoreConfig config,
             Executor background,
             WriteBuffer buffer) {
+        return open(
+                disk,
+                directory,
+                identity,
+                config,
+                background,
+                new Journal(disk, directory, config, background, buffer));
+    }
+
+    static LogStore open(
+            Disk disk,
+            Path directory,
+            StoreIdentity identity,
+            LogStoreConfig config,
+            Executor background,
+            Journal journal) {
         try {
-            return new LogStore(disk, directory, identity, config, background, buffer);
+            return new LogStore(disk, directory, identity, config, background, journal);
         } catch (IOException e) {
             throw StorageException.of(directory, "cannot open the log", e);
         }
@@ -179,16 +245,22 @@ public final class LogStore implements AutoCloseable {
      * damaged, this covers only the entries before the damage, and a replica must not join its group with it.
      */
     public RecoveredLog recovered() {
-        return open.recovered();
+        return recovered;
     }
 
     /** The decisions and repairs of {@link #open}. */
     public RecoveryReport recoveryReport() {
-        return open.report();
+        return files().map(Open::report).orElse(WITHOUT_FILES);
     }
 
     /** Sets term and vote. They are written before any later entry, and by {@link #force} at the latest. */
     public void putHardState(HardState state) {
+        checkAlive();
+        journaled.put(state);
+        if (journaled.isOn()) {
+            return;
+        }
+        isAheadOfJournal = true;
         Open now = alive();
         if (now.hardState().put(state)) {
             now.hardState().mark(marks -> marks.forcedTo(now.log().durableIndex()));
@@ -197,23 +269,42 @@ public final class LogStore implements AutoCloseable {
 
     /** The term and vote that were put last, durable or not. */
     public HardState hardState() {
-        return open.hardState().state();
+        return journaled.state();
     }
 
     /**
-     * Removes {@code fromIndex} and all later entries. The cut is made durable at once, because conflicts are rare and
-     * leftover frames are dangerous.
+     * Removes {@code fromIndex} and all later entries. A cut in the segments is made durable at once, because conflicts
+     * are rare and leftover frames are dangerous. A cut among young entries is durable after {@link #force}.
      *
      * @throws IllegalArgumentException if the log starts after {@code fromIndex}
      * @throws CorruptLogException if {@link #damage} is known, or is found before {@code fromIndex}; nothing is cut
      */
     public void truncateSuffix(long fromIndex) {
         damage.checkNone();
-        run("truncate", now -> now.log().takeBack());
+        checkAlive();
+        synchronized (writeLock) {
+            boolean isJournaled = journaled.isOn();
+            if (isAheadOfJournal || !isJournaled) {
+                run("truncate", now -> now.log().takeBack());
+            }
+            if (isAheadOfJournal && isJournaled) {
+                force();
+            }
+            if (isJournaled && fromIndex > journaled.young().settled().index()) {
+                journaled.cut(fromIndex);
+            } else {
+                cutSegments(fromIndex);
+            }
+        }
+    }
+
+    private void cutSegments(long fromIndex) {
         Optional<PlannedCut> cut = look("truncate", any -> alive().log().planCut(fromIndex));
-        run("truncate", now -> {
-            now.hardState().force();
+        write("truncate", now -> {
+            forceHardState(now);
             if (cut.isPresent()) {
+                isAheadOfJournal = true;
+                journaled.release();
                 now.log().cut(cut.get());
             }
             // A concurrent reader may have mistaken the removed entries for damage.
@@ -230,12 +321,15 @@ public final class LogStore implements AutoCloseable {
      * @throws IllegalStateException if there is no damage
      */
     public void cutDamage(long fromIndex) {
-        run("cut off the damage", now -> cutDamage(now, fromIndex));
+        write("cut off the damage", now -> cutDamage(now, fromIndex));
     }
 
     private void cutDamage(Open now, long fromIndex) throws IOException {
         Damage found = damage.orThrow();
-        applyRepair(now, found, repair -> repair.cut(found, fromIndex));
+        applyRepair(now, found, repair -> {
+            repair.cut(found, fromIndex);
+            journaled.release();
+        });
     }
 
     /**
@@ -260,7 +354,7 @@ public final class LogStore implements AutoCloseable {
      * @throws IllegalStateException if there is no damage
      */
     public void repair(List<LogEntry> entries) {
-        run("repair", now -> {
+        write("repair", now -> {
             Damage found = damage.orThrow();
             applyRepair(now, found, repair -> repair.fill(found, entries));
         });
@@ -285,7 +379,7 @@ public final class LogStore implements AutoCloseable {
      * @param entries entries with the ids and offsets from {@link #lostEntries}
      */
     public void replaceLost(List<LogEntry> entries) {
-        run("replace the lost entries", now -> {
+        write("replace the lost entries", now -> {
             Damage found = damage.orThrow();
             applyRepair(now, found, repair -> repair.fillLost(found, entries));
         });
@@ -299,7 +393,7 @@ public final class LogStore implements AutoCloseable {
      * @param upToIndex index of the last entry that will be fetched, beyond those given here
      */
     public void repairPart(List<LogEntry> entries, long upToIndex) {
-        run("repair", now -> {
+        write("repair", now -> {
             Damage found = damage.orThrow();
             long known = Math.max(upToIndex, now.log().segments().active().lastIndex());
             applyRepair(now, found, repair -> {
@@ -323,21 +417,24 @@ public final class LogStore implements AutoCloseable {
      * @throws IllegalStateException if there is no damage
      */
     public void replaceSuffix(List<LogEntry> entries) {
-        run("replace the end of the log", now -> {
+        write("replace the end of the log", now -> {
             Damage found = damage.orThrow();
-            applyRepair(now, found, repair -> repair.replaceFrom(found, entries));
+            applyRepair(now, found, repair -> {
+                repair.replaceFrom(found, entries);
+                journaled.release();
+            });
             long behind = entries.get(entries.size() - 1).index() + 1;
-            Open next = open;
+            Open next = alive();
             if (damage.first().isPresent()) {
                 cutDamage(next, behind);
             } else {
-                next.log().truncateSuffix(behind);
+                cutSegments(behind);
             }
         });
     }
 
     private void applyRepair(Open now, Damage found, Repair.Mending mending) throws IOException {
-        now.hardState().force();
+        forceHardState(now);
         now.log().force();
         try {
             mending.apply(repairOf(now));
@@ -352,6 +449,15 @@ public final class LogStore implements AutoCloseable {
         reopen(now);
     }
 
+    /** Brings the log's own file up to date, so that it does not depend on the journal's claim. */
+    private void forceHardState(Open now) throws IOException {
+        if (journaled.isOn()) {
+            journaled.force();
+            now.hardState().adopt(journaled.state(), journaled.young().settled().index());
+        }
+        now.hardState().force();
+    }
+
     private Repair repairOf(Open now) {
         return new Repair(
                 disk,
@@ -364,7 +470,7 @@ public final class LogStore implements AutoCloseable {
 
     /** Creates a scrub, which verifies the sealed segments. */
     public Scrub newScrub() {
-        return new Scrub(() -> alive().log(), config, damage::note);
+        return new Scrub(() -> aliveFiles().map(Open::log), config, damage::note);
     }
 
     /**
@@ -376,10 +482,88 @@ public final class LogStore implements AutoCloseable {
      */
     public void append(List<LogEntry> entries) {
         damage.checkNone();
-        run("append", now -> {
-            now.hardState().forceState();
-            now.log().append(entries);
+        write("append", now -> {
+            isAheadOfJournal = true;
+            appendAfterYoung(now, entries);
         });
+    }
+
+    private void appendAfterYoung(Open now, List<LogEntry> entries) throws IOException {
+        now.log().takeBack();
+        // Taken before the decisions are forced: the writing thread may add a term and its entries at any time.
+        List<LogEntry> all =
+                new ArrayList<>(journaled.young().from(now.end().last().index() + 1));
+        all.addAll(entries);
+        journaled.forceDecisions();
+        now.hardState().forceState();
+        try {
+            now.log().append(all);
+        } finally {
+            if (now.log().hasRefusedEntries()) {
+                isAheadOfJournal = true;
+            }
+        }
+    }
+
+    /**
+     * Like {@link #append}, but the entries go to the journal. One {@link #force} then makes them durable together with
+     * those of all other logs. This never waits for the log's own files.
+     *
+     * @return false if the caller must use {@link #append} instead; nothing is changed then
+     */
+    public boolean appendToJournal(List<LogEntry> entries) {
+        damage.checkNone();
+        checkAlive();
+        return !isAheadOfJournal && journaled.append(entries, config.segmentBytes());
+    }
+
+    /** Whether {@link #append} would have to wait for another thread, which settles young entries. */
+    public boolean isSettling() {
+        return isSettling;
+    }
+
+    /**
+     * Durably moves the young entries into the segments. Those of a damaged log stay in the journal. Any thread.
+     *
+     * @throws ShortageException if disk space or file handles are short; the entries stay in the journal
+     */
+    public void settle() {
+        synchronized (writeLock) {
+            if (isClosed
+                    || needsReopen
+                    || damage.first().isPresent()
+                    || journaled.young().isEmpty()) {
+                return;
+            }
+            FrameWriter borrowed = journal.borrowWriter();
+            isSettling = true;
+            try {
+                run("settle the entries of the journal", now -> {
+                    now.log().useWriter(borrowed);
+                    appendAfterYoung(now, List.of());
+                    forceFiles(now);
+                });
+            } finally {
+                files().ifPresent(now -> now.log().useWriter(writer));
+                isSettling = false;
+                journal.returnWriter(borrowed);
+            }
+        }
+    }
+
+    private void settleUpTo(long index) {
+        if (index > journaled.young().settled().index()) {
+            settle();
+        }
+    }
+
+    /** Makes the log's own files complete. */
+    void leaveJournal() {
+        if (!journaled.young().isEmpty()) {
+            damage.checkNone();
+        }
+        settle();
+        write("write term and vote", this::forceHardState);
     }
 
     /**
@@ -394,9 +578,11 @@ public final class LogStore implements AutoCloseable {
     public boolean sealActiveSegment() {
         damage.checkNone();
         boolean[] sealed = {false};
-        run("begin another segment", now -> {
-            now.hardState().forceState();
+        write("begin another segment", now -> {
+            isAheadOfJournal = true;
+            appendAfterYoung(now, List.of());
             sealed[0] = now.log().sealActive();
+            forceFiles(now);
         });
         return sealed[0];
     }
@@ -409,20 +595,39 @@ public final class LogStore implements AutoCloseable {
      * @param entries must not be changed afterwards
      */
     public void expect(List<LogEntry> entries) {
-        open.log().expect(entries);
+        files().ifPresent(now -> now.log().expect(entries));
     }
 
     /** Makes everything written so far durable. The first failure is final: every later call throws as well. */
     public void force() {
+        journaled.force();
         if (needsReopen) {
             // Everything was forced before the log was closed.
             return;
         }
-        runWithoutHold("force", now -> {
-            now.hardState().forceState();
-            now.log().force();
-        });
-        alive();
+        if (isAheadOfJournal) {
+            synchronized (writeLock) {
+                runWithoutHold("force", this::forceFiles);
+            }
+        }
+        checkAlive();
+    }
+
+    private void forceFiles(Open now) throws IOException {
+        now.hardState().forceState();
+        now.log().force();
+        // The end of a log that was opened with damage is not known.
+        if (!now.log().hasRefusedEntries() && now.wasIntact()) {
+            journaled.settledTo(now.end());
+            isAheadOfJournal = false;
+        }
+    }
+
+    /** Runs a change to the end of the segments. */
+    private void write(String what, Change change) {
+        synchronized (writeLock) {
+            run(what, change);
+        }
     }
 
     private interface Change {
@@ -448,24 +653,48 @@ public final class LogStore implements AutoCloseable {
         } catch (NoHandleException e) {
             throw new TooManyOpenFilesException(now.log().activePath(), "cannot " + what, e);
         } catch (IOException e) {
-            throw failed(open, new StorageException(now.log().activePath(), "cannot " + what, e));
+            throw failed(new StorageException(now.log().activePath(), "cannot " + what, e));
         } catch (StorageException e) {
-            throw failed(open, e);
+            throw failed(e);
         }
     }
 
-    private static StorageException failed(Open now, StorageException cause) {
-        now.background().fail(cause);
+    private StorageException failed(StorageException cause) {
+        files().ifPresentOrElse(now -> now.background().fail(cause), () -> creationFailure = cause);
         return cause;
     }
 
+    private Optional<Open> files() {
+        return Optional.ofNullable(open);
+    }
+
+    /** Returns the files, and makes them if the log has none. */
     private Open alive() {
-        if (needsReopen) {
+        if (needsReopen || open == null) {
             openAgain();
         }
-        Open now = open;
+        Open now = requireNonNull(open);
         now.background().checkAlive();
         return now;
+    }
+
+    /** Like {@link #alive}, but makes no files. */
+    private Optional<Open> aliveFiles() {
+        checkAlive();
+        return files();
+    }
+
+    private void checkAlive() {
+        if (open != null || creationFailure != null) {
+            alive();
+        }
+    }
+
+    /** The young entries that reads may see. In a damaged log, only those that are known to continue the segments. */
+    private YoungEntries young() {
+        YoungEntries young = journaled.young();
+        Open now = open;
+        return now == null || now.wasIntact() || young.continues(now.end().last()) ? young : YoungEntries.NONE;
     }
 
     /** The directory with the log's files. */
@@ -475,22 +704,28 @@ public final class LogStore implements AutoCloseable {
 
     /** First index that is kept. */
     public long firstIndex() {
-        return open.log().firstIndex();
+        Open now = open;
+        return now == null ? 1 : now.log().firstIndex();
     }
 
     /** Offset of the first record that is kept, or of the next record if the log has none. */
     public long firstOffset() {
-        return open.log().segments().first().header().baseOffset();
+        Open now = open;
+        return now == null ? 0 : now.log().segments().first().header().baseOffset();
     }
 
-    /** All segments in order; there is at least one. Any thread. */
+    /** All segments in order; there is at least one. The last includes the young entries. Any thread. */
     public List<SegmentInfo> segments() {
-        return open.log().infos();
+        return young().addTo(files().map(now -> now.log().infos()).orElse(EMPTY_SEGMENT));
     }
 
     /** Whether an existing segment starts at this index. Any thread. */
     public boolean isSegmentStart(long index) {
-        SegmentList segments = open.log().segments();
+        Open now = open;
+        if (now == null) {
+            return index == 1;
+        }
+        SegmentList segments = now.log().segments();
         return segments.get(segments.ofIndex(index)).baseIndex() == index;
     }
 
@@ -511,6 +746,9 @@ public final class LogStore implements AutoCloseable {
      */
     public boolean trimPrefix(long firstIndexToKeep, long firstOffsetToKeep) {
         damage.checkNone();
+        if (aliveFiles().isEmpty()) {
+            return false;
+        }
         boolean[] trimmed = {false};
         run("trim", now -> {
             synchronized (snapshotLock) {
@@ -538,6 +776,7 @@ public final class LogStore implements AutoCloseable {
      *     snapshot
      */
     public void saveSnapshot(Snapshot snapshot) {
+        settleUpTo(snapshot.last().index());
         damage.checkNone();
         run("save a snapshot", now -> {
             synchronized (snapshotLock) {
@@ -559,6 +798,9 @@ public final class LogStore implements AutoCloseable {
 
     /** Reads the newest intact snapshot. */
     public Optional<Snapshot> latestSnapshot() {
+        if (aliveFiles().isEmpty()) {
+            return Optional.empty();
+        }
         Open now = alive();
         synchronized (snapshotLock) {
             try {
@@ -577,6 +819,9 @@ public final class LogStore implements AutoCloseable {
      * that it covers. Otherwise the result is empty.
      */
     public Optional<Snapshot> snapshotUpTo(long offset) {
+        if (aliveFiles().isEmpty()) {
+            return Optional.empty();
+        }
         Open now = alive();
         synchronized (snapshotLock) {
             try {
@@ -599,14 +844,14 @@ public final class LogStore implements AutoCloseable {
     }
 
     private void reset(Snapshot snapshot, boolean lacksEntries) {
-        run("reset", now -> {
-            long term = now.hardState().state().term();
+        write("reset", now -> {
+            long term = hardState().term();
             if (snapshot.last().term() > term) {
                 throw new IllegalArgumentException(
                         "a snapshot of entry " + snapshot.last() + ", but the hard state has term " + term);
             }
             synchronized (snapshotLock) {
-                now.hardState().force();
+                forceHardState(now);
                 now.snapshots().save(snapshot);
                 replace(now, snapshot.last().index() + 1, lacksEntries);
             }
@@ -638,7 +883,7 @@ public final class LogStore implements AutoCloseable {
      */
     public boolean beginBehind(Snapshot snapshot) {
         boolean[] begun = {false};
-        run("start the log after a snapshot", now -> {
+        write("start the log after a snapshot", now -> {
             Damage found = damage.orThrow();
             if (covers(now, snapshot, found) && continuesFrom(now, found, snapshot)) {
                 synchronized (snapshotLock) {
@@ -658,7 +903,7 @@ public final class LogStore implements AutoCloseable {
      * Whether the snapshot covers enough of the damage. Rotten entries after the snapshot stay recognisable as damage.
      * Entries that were set aside are intact and would count as correct again, so the snapshot must cover all of them.
      */
-    private static boolean covers(Open now, Snapshot snapshot, Damage found) throws IOException {
+    private boolean covers(Open now, Snapshot snapshot, Damage found) throws IOException {
         long end = snapshot.last().index();
         return !found.isOpenEnded()
                 && end >= found.firstIndex()
@@ -670,7 +915,7 @@ public final class LogStore implements AutoCloseable {
      * entry is damaged, both neighbours of the damage must have its term. That is enough, because terms never fall
      * along a log.
      */
-    private static boolean continuesFrom(Open now, Damage found, Snapshot snapshot) throws IOException {
+    private boolean continuesFrom(Open now, Damage found, Snapshot snapshot) throws IOException {
         long end = snapshot.last().index();
         Optional<EntryId> there = idAt(now, end);
         if (there.isPresent()) {
@@ -685,13 +930,15 @@ public final class LogStore implements AutoCloseable {
     }
 
     /** The id of the entry at {@code index}; empty if the entry is missing or damaged. */
-    private static Optional<EntryId> idAt(Open now, long index) throws IOException {
+    private Optional<EntryId> idAt(Open now, long index) throws IOException {
         EntryId before = now.log().segments().first().header().before();
         if (index <= before.index()) {
             return index == before.index() ? Optional.of(before) : Optional.empty();
         }
         try {
-            return now.reader().read(index, index, 1).stream().map(LogEntry::id).findFirst();
+            return young().read(now.reader().read(index, index, 1), index, index, 1).stream()
+                    .map(LogEntry::id)
+                    .findFirst();
         } catch (CorruptLogException damaged) {
             return Optional.empty();
         }
@@ -718,22 +965,30 @@ public final class LogStore implements AutoCloseable {
     }
 
     private void finishReopen() throws IOException {
-        open = recover();
-        open.log().setRecycling(recycling);
+        Open next = recover();
+        open = next;
+        next.log().setRecycling(recycling);
         needsReopen = false;
     }
 
-    private synchronized void openAgain() {
-        if (!needsReopen) {
-            return;
-        }
-        try {
-            finishReopen();
-        } catch (NoSpaceException | NoHandleException e) {
-            throw StorageException.of(directory, "cannot open the log again", e);
-        } catch (IOException e) {
-            needsReopen = false;
-            throw failed(open, new StorageException(directory, "cannot open the log again", e));
+    private void openAgain() {
+        synchronized (writeLock) {
+            if (!needsReopen && open != null) {
+                return;
+            }
+            if (isClosed || creationFailure != null) {
+                throw new StorageException(
+                        directory, isClosed ? "the store is closed" : "the store has already failed", creationFailure);
+            }
+            String what = open == null ? "cannot make the files of the log" : "cannot open the log again";
+            try {
+                finishReopen();
+            } catch (NoSpaceException | NoHandleException e) {
+                throw StorageException.of(directory, what, e);
+            } catch (IOException e) {
+                needsReopen = false;
+                throw failed(new StorageException(directory, what, e));
+            }
         }
     }
 
@@ -744,7 +999,7 @@ public final class LogStore implements AutoCloseable {
      * @throws ShortageException if the shortage continues
      */
     public void resume() {
-        alive();
+        checkAlive();
     }
 
     /**
@@ -756,7 +1011,15 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if an entry is damaged
      */
     public List<LogEntry> read(long fromIndex, long toIndex, int maxBytes) {
-        return look("read from index " + fromIndex, reader -> reader.read(fromIndex, toIndex, maxBytes));
+        checkAlive();
+        // Taken first: entries that are settled meanwhile are then in this view, in the segments, or in both.
+        YoungEntries young = young();
+        boolean isYoung = fromIndex > young.settled().index()
+                && (open == null || toIndex <= young.last().index());
+        List<LogEntry> settled = isYoung && damage.first().isEmpty()
+                ? List.of()
+                : look("read from index " + fromIndex, reader -> reader.read(fromIndex, toIndex, maxBytes));
+        return young.read(settled, fromIndex, toIndex, maxBytes);
     }
 
     /**
@@ -766,7 +1029,14 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if an entry on the way is damaged
      */
     public List<LogEntry> entriesOfType(EntryType type, long fromIndex) {
-        return look("read from index " + fromIndex, reader -> reader.entriesOfType(type, fromIndex));
+        YoungEntries young = young();
+        List<LogEntry> found = new ArrayList<>();
+        if (aliveFiles().isPresent()) {
+            found.addAll(look("read from index " + fromIndex, reader -> reader.entriesOfType(type, fromIndex)));
+        }
+        long next = found.isEmpty() ? fromIndex : found.get(found.size() - 1).index() + 1;
+        young.from(next).stream().filter(entry -> entry.type() == type).forEach(found::add);
+        return found;
     }
 
     /**
@@ -776,6 +1046,7 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if one of them is damaged
      */
     public OptionalLong digest(long fromIndex, long toIndex) {
+        settleUpTo(toIndex);
         return look(
                         "read from index " + fromIndex,
                         reader -> reader.digest(fromIndex, toIndex, DIGEST_OF_NOTHING, Long.MAX_VALUE))
@@ -790,6 +1061,7 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if an entry of this part is damaged
      */
     public Optional<DigestPart> digest(long fromIndex, long toIndex, long before, int maxBytes) {
+        settleUpTo(toIndex);
         return look("read from index " + fromIndex, reader -> reader.digest(fromIndex, toIndex, before, maxBytes));
     }
 
@@ -800,13 +1072,14 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if an earlier entry is damaged
      */
     public void setAside(long fromIndex, long toIndex) {
+        settleUpTo(toIndex);
         look(
                         "read from index " + fromIndex,
                         reader -> reader.asDamage(
                                 fromIndex,
                                 toIndex,
                                 "DIVERGED: intact entries, but the other replicas have different ones"))
-                .ifPresent(found -> damage.note(open.log(), found));
+                .ifPresent(found -> damage.note(alive().log(), found));
     }
 
     /**
@@ -817,6 +1090,16 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException      if an entry on the way is damaged
      */
     public long indexOfOffset(long offset) {
+        YoungEntries young = young();
+        if (!young.isEmpty() && offset >= young.all().get(0).baseOffset() && offset < young.nextOffset()) {
+            return young.find(0, entry -> entry.nextOffset() > offset);
+        }
+        if (offset >= young.nextOffset()
+                && !young.isEmpty()
+                && files().map(now -> now.end().last().index() <= young.last().index())
+                        .orElse(true)) {
+            return young.last().index();
+        }
         return look("look up offset " + offset, reader -> reader.indexOfOffset(offset));
     }
 
@@ -840,7 +1123,15 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if an entry on the way is damaged
      */
     public long indexOfTimestamp(long millis, long latestMillis, long lastIndex) {
-        return look("look up time " + millis, reader -> reader.indexOfTimestamp(millis, latestMillis, lastIndex));
+        if (segments().stream().anyMatch(segment -> segment.maxTimestampMillis() > latestMillis)) {
+            // Only the search in segments can weigh future timestamps against their neighbours.
+            settle();
+        }
+        YoungEntries young = young();
+        long found = aliveFiles().isEmpty()
+                ? 1
+                : look("look up time " + millis, reader -> reader.indexOfTimestamp(millis, latestMillis, lastIndex));
+        return found <= young.settled().index() ? found : young.find(found, entry -> entry.timestampMillis() >= millis);
     }
 
     private <T> T look(String what, KnownDamage.Look<T> look) {
@@ -854,8 +1145,7 @@ public final class LogStore implements AutoCloseable {
      */
     public void setRecycling(boolean allowed) {
         recycling = allowed;
-        Open now = open;
-        now.log().setRecycling(allowed);
+        files().ifPresent(now -> now.log().setRecycling(allowed));
         if (!allowed) {
             deleteSpare();
         }
@@ -866,30 +1156,41 @@ public final class LogStore implements AutoCloseable {
      * expected soon. Any thread.
      */
     public void deleteSpare() {
-        Open now = open;
-        now.background().run(now.log()::giveUpSpare);
+        journal.noteDeletedRecords();
+        files().ifPresent(now -> now.background().run(now.log()::giveUpSpare));
     }
 
     /** How many optional background steps (zero-filling, sidecars) were skipped, usually because of a full disk. */
     public long skippedBackgroundSteps() {
-        return open.background().skippedSteps();
+        return files().map(now -> now.background().skippedSteps()).orElse(0L);
     }
 
     /**
      * Closes the files. Unforced writes may be lost, and running background work ends by itself. The durable index is
-     * marked first, so that the next start can tell rot at the end of the log from a torn flush.
+     * marked first, so that the next start can tell rot at the end of the log from a torn flush. With a journal,
+     * its next round does that.
      */
     @Override
     public void close() {
-        Open now = open;
-        if (needsReopen) {
-            return;
+        synchronized (writeLock) {
+            if (!isClosed) {
+                journaled.setSettler(null);
+            }
+            isClosed = true;
+            if (!needsReopen) {
+                files().ifPresent(this::close);
+            }
         }
+    }
+
+    private void close(Open now) {
         now.background().close();
         try {
             if (now.background().isAlive()) {
-                now.hardState().mark(marks -> marks.forcedTo(now.log().durableIndex()));
-                now.hardState().force();
+                if (!journaled.isOn()) {
+                    now.hardState().mark(marks -> marks.forcedTo(now.log().durableIndex()));
+                    now.hardState().force();
+                }
                 now.log().finish();
             }
         } catch (NoHandleException shortage) {

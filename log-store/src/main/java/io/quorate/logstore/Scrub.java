@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class Scrub {
     private static final int BUFFER_BYTES = 64 << 10;
 
-    private final Supplier<SegmentedLog> logs;
+    private final Supplier<Optional<SegmentedLog>> logs;
     private final LogStoreConfig config;
     private final BiConsumer<SegmentedLog, Damage> onDamage;
 
@@ -36,7 +36,7 @@ public final class Scrub {
     /** A segment of {@code log}, with the tally of its frames that are verified so far. */
     private record Cursor(SegmentedLog log, Segment segment, SegmentTally tally) {}
 
-    Scrub(Supplier<SegmentedLog> logs, LogStoreConfig config, BiConsumer<SegmentedLog, Damage> onDamage) {
+    Scrub(Supplier<Optional<SegmentedLog>> logs, LogStoreConfig config, BiConsumer<SegmentedLog, Damage> onDamage) {
         this.logs = logs;
         this.config = config;
         this.onDamage = onDamage;
@@ -48,7 +48,10 @@ public final class Scrub {
      * @throws StorageException if the disk fails
      */
     public ScrubStep step(int maxBytes) {
-        SegmentedLog now = logs.get();
+        return logs.get().map(log -> step(log, maxBytes)).orElse(new ScrubStep(0, Optional.empty(), true));
+    }
+
+    private ScrubStep step(SegmentedLog now, int maxBytes) {
 
         SegmentList segments = now.segments();
         if (cursor == null || cursor.log() != now || !segments.isSealed(cursor.segment())) {

@@ -3,6 +3,7 @@ package io.quorate.node;
 
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.ShortageException;
+import io.quorate.logstore.StorageException;
 import io.quorate.node.NodeRuntime.Seams;
 import io.quorate.node.NodeTimers.Job;
 import io.quorate.node.admission.KnownPeers;
@@ -15,8 +16,10 @@ import io.quorate.node.coordinator.TopicCatalog;
 import io.quorate.node.coordinator.routing.ConsumerGroups;
 import io.quorate.node.disk.DiskSpace;
 import io.quorate.node.disk.DiskWatch;
+import io.quorate.node.disk.JournalUpkeep;
 import io.quorate.node.events.BothObservers;
 import io.quorate.node.events.FlightRecorder;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.group.GroupLog;
 import io.quorate.node.group.GroupName;
 import io.quorate.node.group.MemberId;
@@ -83,6 +86,7 @@ final class AdmittedNode {
     private static final long MOVES_EVERY_MILLIS = 200;
 
     private static final long REGISTRY_RETRY_MILLIS = 100;
+    private static final long JOURNAL_EVERY_MILLIS = 200;
 
     private enum State {
         ACTIVE,
@@ -106,6 +110,7 @@ final class AdmittedNode {
     private final TickedReplicas ticked;
     private final PeerLiveness liveness;
     private final DiskWatch disk;
+    private final JournalUpkeep journalUpkeep;
     private final LocalReplicas replicas;
     private final RegistryFollower follower;
     private final MetadataService metadata;
@@ -161,9 +166,22 @@ final class AdmittedNode {
                 self,
                 settings.logStore(),
                 background,
+                seams.filesExecutor(),
                 settings.fileRoom());
-        earlier = EarlierLogs.find(seams.disk(), directory, directories);
-        GroupLog registryLog = directories.openGroup(GroupName.METADATA.groupId());
+        GroupLog registryLog;
+        try {
+            earlier = EarlierLogs.find(seams.disk(), directory, directories);
+            registryLog = directories.openGroup(GroupName.METADATA.groupId());
+        } catch (StorageException unusable) {
+            directories.journal().close();
+            throw unusable;
+        }
+        journalUpkeep = new JournalUpkeep(
+                loop,
+                seams.filesExecutor(),
+                directories.journal(),
+                () -> registry().features().isOn(Feature.JOURNAL),
+                settings.scrub().isOn() ? settings.scrub().intervalMillis() : Long.MAX_VALUE);
 
         AccessHistory history = AccessHistory.of(
                 registryLog, !settings.joins() && known.admission().getAsInt() == 0);
@@ -316,6 +334,7 @@ final class AdmittedNode {
     }
 
     private void afterRegistryChanged() {
+        journalUpkeep.check();
         groups.onRegistryChanged();
         duties.onRegistryChanged();
     }
@@ -356,6 +375,7 @@ final class AdmittedNode {
         });
         timers.repeat(Job.MOVES, MOVES_EVERY_MILLIS, this::advanceMoves);
         timers.schedule(Job.STAMP_RENEWAL, STAMP_MILLIS, this::renewStamp);
+        timers.repeat(Job.JOURNAL, JOURNAL_EVERY_MILLIS, journalUpkeep::check);
         scrubber.start();
         LOG.info(
                 "node {} of cluster {} runs on {}, metadata log ends at {}",
@@ -423,7 +443,7 @@ final class AdmittedNode {
         disk.space().stop();
         router.shutDown();
         groups.stop();
-        loop.run(() -> all.stop(() -> journal.close(onClosed)));
+        loop.run(() -> all.stop(() -> journalUpkeep.close(() -> journal.close(onClosed))));
     }
 
     // ---- peers

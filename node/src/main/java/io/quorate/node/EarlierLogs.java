@@ -44,12 +44,14 @@ final class EarlierLogs {
             // This node has never applied the registry, so it has deleted no log.
             return new EarlierLogs(new TreeSet<>(), true);
         }
-        Set<Long> found = new TreeSet<>();
+        Set<Long> found = new TreeSet<>(directories.journal().groups());
         for (long groupId : directories.groups()) {
             Path directory = data.groupDirectory(groupId);
             try {
                 List<String> files = disk.list(directory);
-                if (!files.isEmpty() && !files.contains(GroupDirectories.REMOVAL_MARK)) {
+                if (files.contains(GroupDirectories.REMOVAL_MARK)) {
+                    found.remove(groupId);
+                } else if (!files.isEmpty()) {
                     found.add(groupId);
                 }
             } catch (IOException e) {

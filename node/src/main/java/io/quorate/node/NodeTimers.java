@@ -12,6 +12,7 @@ final class NodeTimers {
         GOSSIP,
         HOUSEKEEPING,
         MOVES,
+        JOURNAL,
         STAMP_RENEWAL,
         OPEN_RETRY,
         REGISTRY_RETRY

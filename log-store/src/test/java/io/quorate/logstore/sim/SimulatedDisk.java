@@ -281,6 +281,26 @@ public final class SimulatedDisk implements Disk {
         return forcedOnly(directory, path -> false);
     }
 
+    /** A value that changes whenever a force or a crash changes the durable bytes of this file. */
+    public List<Long> durableVersion(Path path) {
+        synchronized (platter) {
+            SimulatedFile file = platter.durable.get(path);
+            return file == null ? List.of() : List.of(file.birth(), file.durableVersion());
+        }
+    }
+
+    /** Like {@link #forcedOnly(Path)}, for single files. */
+    public SimulatedDisk forcedOnly(List<Path> files) {
+        synchronized (platter) {
+            SimulatedDisk image = new SimulatedDisk(0);
+            files.stream()
+                    .filter(platter.durable::containsKey)
+                    .forEach(path -> image.platter.seen.put(
+                            path, platter.durable.get(path).forcedCopy()));
+            return image;
+        }
+    }
+
     /** The files with rotten or unreadable bytes. */
     public List<Path> rotten(Path directory) {
         synchronized (platter) {

@@ -46,6 +46,9 @@ final class SimulatedFile {
 
     private int handles;
 
+    /** Rises whenever written bytes reach the medium. */
+    private long durableVersion;
+
     private final long birth;
 
     /**
@@ -237,7 +240,12 @@ final class SimulatedFile {
         }
     }
 
+    long durableVersion() {
+        return durableVersion;
+    }
+
     private void keepSectors(BitSet sectors) {
+        durableVersion++;
         if (durable.length < seen.length) {
             durable = Arrays.copyOf(durable, seen.length);
             durableShared = false;

@@ -26,8 +26,11 @@ import java.util.concurrent.Executor;
  *
  * <pre>
  *   loop:   add, add, add, kick ──► start a run, unless one is under way     report the round in one task
- *   flush:                          round: write all, force each store once ─┴─► next round, until the queue is empty
+ *   flush:                          round: write all, force the journal ─────┴─► next round, until the queue is empty
  * </pre>
+ *
+ * <p>Terms, votes and small entries go to the node's journal, where the first force serves all stores. They are
+ * reported first. Then the entries that {@link FlushRoutes} sends straight to their segments are written and forced.
  *
  * <p>The persists of one target are written and reported in the order in which they were added. A disk fault or a
  * rejected write stops that target permanently, and affects no other.
@@ -83,6 +86,7 @@ public final class GroupCommit {
     private final Executor flushExecutor;
     private final Runnable afterCompletions;
 
+    private final FlushRoutes routes = new FlushRoutes();
     private ReplicaObserver observer = ReplicaObserver.NONE;
 
     private final Object lock = new Object();
@@ -220,39 +224,13 @@ public final class GroupCommit {
                 List.copyOf(backlog.keySet()).forEach(target -> dirty.put(target, takeBacklog(target)));
             }
         }
-        long begunNanos = loop.clock().nanoTime();
-        Map<Target, Integer> written = new LinkedHashMap<>();
-        dirty.forEach((target, persists) ->
-                attempt(target, completions, () -> written.put(target, write(target, persists, completions))));
-        for (Target target : dirty.keySet()) {
-            if (!failed.contains(target)) {
-                attempt(target, completions, target.store()::force);
-            }
+        Map<Target, List<Persist>> direct = routes.takeDirect(dirty);
+        persist(dirty, true, completions);
+        if (!direct.isEmpty() && !completions.isEmpty()) {
+            report(List.copyOf(completions));
+            completions.clear();
         }
-        long nanos = loop.clock().nanoTime() - begunNanos;
-        long sizeBytes = 0;
-        for (Map.Entry<Target, List<Persist>> each : dirty.entrySet()) {
-            Target target = each.getKey();
-            List<Persist> persists = each.getValue();
-            if (!failed.contains(target)) {
-                int count = Objects.requireNonNull(written.get(target));
-                for (Persist persist : persists.subList(0, count)) {
-                    sizeBytes += persist.sizeBytes();
-                    completions.add(() -> target.onPersisted(persist.sequence()));
-                }
-                if (count < persists.size()) {
-                    List<Persist> waiting = persists.subList(count, persists.size());
-                    lastWithHardState(waiting)
-                            .ifPresent(voted -> completions.add(() -> target.onHardStatePersisted(voted.sequence())));
-                    backlog.put(target, withoutHardStates(waiting));
-                }
-            }
-        }
-        if (!dirty.isEmpty()) {
-            int groups = dirty.size();
-            long roundBytes = sizeBytes;
-            completions.add(() -> observer.onFlushed(groups, roundBytes, nanos));
-        }
+        persist(direct, false, completions);
         for (Job job : round) {
             if (job instanceof Seal seal && !failed.contains(seal.target()) && !backlog.containsKey(seal.target())) {
                 attempt(seal.target(), completions, () -> seal(seal.target(), completions));
@@ -268,6 +246,58 @@ public final class GroupCommit {
             }
         }
         hasBacklog = !backlog.isEmpty();
+        report(completions);
+    }
+
+    private void persist(Map<Target, List<Persist>> dirty, boolean toJournal, List<Runnable> completions) {
+        if (dirty.isEmpty()) {
+            return;
+        }
+        long begunNanos = loop.clock().nanoTime();
+        Map<Target, Integer> written = new LinkedHashMap<>();
+        dirty.forEach((target, persists) -> attempt(
+                target, completions, () -> written.put(target, write(target, persists, toJournal, completions))));
+        dirty.forEach((target, persists) -> {
+            if (!failed.contains(target)) {
+                attempt(target, completions, () -> force(target, persists, completions));
+            }
+        });
+        long nanos = loop.clock().nanoTime() - begunNanos;
+        long sizeBytes = 0;
+        for (Map.Entry<Target, List<Persist>> each : dirty.entrySet()) {
+            Target target = each.getKey();
+            List<Persist> persists = each.getValue();
+            if (!failed.contains(target) && !backlog.containsKey(target)) {
+                int count = Objects.requireNonNull(written.get(target));
+                for (Persist persist : persists.subList(0, count)) {
+                    sizeBytes += persist.sizeBytes();
+                    completions.add(() -> target.onPersisted(persist.sequence()));
+                }
+                if (count < persists.size()) {
+                    List<Persist> waiting = persists.subList(count, persists.size());
+                    lastWithHardState(waiting)
+                            .ifPresent(voted -> completions.add(() -> target.onHardStatePersisted(voted.sequence())));
+                    backlog.put(target, withoutHardStates(waiting));
+                }
+            }
+        }
+        int groups = dirty.size();
+        long roundBytes = sizeBytes;
+        routes.onForced(toJournal ? nanos : nanos / groups);
+        completions.add(() -> observer.onFlushed(groups, roundBytes, nanos));
+    }
+
+    private void force(Target target, List<Persist> persists, List<Runnable> completions) {
+        try {
+            target.store().force();
+        } catch (TooManyOpenFilesException tooMany) {
+            // Without a journal, an idle log must open its files even for a vote. Nothing was written yet.
+            backlog.put(target, persists);
+            completions.add(() -> target.onTooManyOpenFiles(tooMany));
+        }
+    }
+
+    private void report(List<Runnable> completions) {
         loop.execute(() -> {
             for (Runnable completion : completions) {
                 completion.run();
@@ -307,7 +337,7 @@ public final class GroupCommit {
      * <p>Returns how many persists were written: all, unless space or open files ran out. A partly written persist can
      * safely be written again. The latest term and vote are written in any case.
      */
-    private static int write(Target target, List<Persist> persists, List<Runnable> completions) {
+    private static int write(Target target, List<Persist> persists, boolean toJournal, List<Runnable> completions) {
         LogStore store = target.store();
         List<LogEntry> entries = new ArrayList<>();
         int written = 0;
@@ -317,7 +347,7 @@ public final class GroupCommit {
                 if (persist.hardState().isPresent()
                         || persist.replacement().isPresent()
                         || persist.truncateFrom().isPresent()) {
-                    append(store, entries);
+                    append(store, entries, toJournal);
                     written = next;
                     persist.hardState().ifPresent(store::putHardState);
                     persist.replacement().map(GroupLog::toStored).ifPresent(store::resetTo);
@@ -325,7 +355,7 @@ public final class GroupCommit {
                 }
                 entries.addAll(persist.entries());
             }
-            append(store, entries);
+            append(store, entries, toJournal);
             return persists.size();
         } catch (ShortageException shortage) {
             completions.add(() -> tell(target, shortage));
@@ -372,10 +402,10 @@ public final class GroupCommit {
         return rest;
     }
 
-    private static void append(LogStore store, List<LogEntry> entries) {
-        if (!entries.isEmpty()) {
+    private static void append(LogStore store, List<LogEntry> entries, boolean toJournal) {
+        if (!entries.isEmpty() && !(toJournal && store.appendToJournal(entries))) {
             store.append(entries);
-            entries.clear();
         }
+        entries.clear();
     }
 }

@@ -20,6 +20,9 @@ public enum Feature {
 
     /** The registry has the internal topic of the coordinators of consumer groups. */
     CONSUMER_GROUPS(1),
+
+    /** Each node flushes through one journal. Older releases cannot open its data directory then. */
+    JOURNAL(1),
     /** The registry has users, tokens, rights, quotas and the audit log. */
     SECURITY(1);
 

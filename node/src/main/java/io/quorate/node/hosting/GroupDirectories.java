@@ -2,6 +2,8 @@
 package io.quorate.node.hosting;
 
 import io.quorate.logstore.DataDirectory;
+import io.quorate.logstore.Finding;
+import io.quorate.logstore.Journal;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.logstore.LostStateException;
@@ -16,10 +18,11 @@ import io.quorate.node.seam.FileRoom;
 import io.quorate.raft.log.NodeId;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -48,7 +51,7 @@ public final class GroupDirectories {
     private final NodeId self;
     private final LogStoreConfig config;
     private final Executor background;
-    private final WriteBuffer writeBuffer;
+    private final Journal journal;
     private final TenureFile tenures;
     private final OpenLogs openLogs;
 
@@ -60,6 +63,7 @@ public final class GroupDirectories {
             NodeId self,
             LogStoreConfig config,
             Executor background,
+            Executor settling,
             FileRoom room) {
         this.openLogs = new OpenLogs(disk, room.openLogs());
         this.disk = disk;
@@ -69,7 +73,7 @@ public final class GroupDirectories {
         this.config = config;
         this.background = background;
         this.tenures = new TenureFile(disk, dataDirectory.root());
-        this.writeBuffer = WriteBuffer.of(disk, dataDirectory.root(), config, WriteBuffer.DEFAULT_BYTES);
+        WriteBuffer writeBuffer = WriteBuffer.of(disk, dataDirectory.root(), config, WriteBuffer.DEFAULT_BYTES);
         if (writeBuffer.blockBytes() > 1) {
             LOG.info("logs in {} are written directly, in blocks of {} bytes", root(), writeBuffer.blockBytes());
         } else {
@@ -78,6 +82,22 @@ public final class GroupDirectories {
                     root(),
                     config.directIo() ? "this file system does not support direct writes" : "log.direct_io is off");
         }
+        try {
+            this.journal = Journal.open(disk, root(), config, settling, writeBuffer);
+        } catch (LostStateException lost) {
+            throw withAdvice(lost, self);
+        }
+        journal.findings().stream()
+                .filter(found -> found.severity() == Finding.Severity.DAMAGE)
+                .forEach(found -> LOG.warn(
+                        "{}: a damaged block at position {} was mended; check the disk",
+                        found.file(),
+                        found.position()));
+    }
+
+    /** The journal of all these logs. */
+    public Journal journal() {
+        return journal;
     }
 
     /** Closes the files of the logs that were not used since the last call. */
@@ -111,18 +131,20 @@ public final class GroupDirectories {
         }
         try {
             // The registry keeps its files, so that it works while connections use up all handles.
-            return LogStore.open(
+            return journal.openLog(
                     groupId == GroupName.METADATA.groupId() ? disk : openLogs.diskOfLog(),
-                    dataDirectory.groupDirectory(groupId),
                     new StoreIdentity(clusterId, self.value(), groupId),
                     limits,
-                    background,
-                    writeBuffer);
+                    background);
         } catch (LostStateException lost) {
-            throw lost.advising("a restart does not help: give node " + self.value()
-                    + " an empty data directory, start it and run 'quorate node readmit " + self.value()
-                    + "'; it gets everything back from the others");
+            throw withAdvice(lost, self);
         }
+    }
+
+    private static LostStateException withAdvice(LostStateException lost, NodeId self) {
+        return lost.advising("a restart does not help: give node " + self.value()
+                + " an empty data directory, start it and run 'quorate node readmit " + self.value()
+                + "'; it gets everything back from the others");
     }
 
     private LogStoreConfig withSegmentsOf(int maxBytes) {
@@ -217,21 +239,20 @@ public final class GroupDirectories {
     }
 
     /**
-     * The groups that have a directory, in order.
+     * The groups that have a directory or are in the journal, in order.
      *
      * @throws StorageException if the disk fails
      */
     public List<Long> groups() {
         Path all = Objects.requireNonNull(dataDirectory.groupDirectory(0).getParent());
         try {
-            List<Long> groups = new ArrayList<>();
+            Set<Long> groups = new TreeSet<>(journal.groups());
             for (String name : disk.list(all)) {
                 if (GROUP_NAME.matcher(name).matches()) {
                     groups.add(Long.parseLong(name));
                 }
             }
-            groups.sort(null);
-            return groups;
+            return List.copyOf(groups);
         } catch (IOException e) {
             throw StorageException.of(all, "cannot be listed", e);
         }
@@ -247,7 +268,7 @@ public final class GroupDirectories {
     }
 
     /**
-     * Removes the group's directory, if there is one.
+     * Removes the group's log from the journal, and its directory if it has one.
      *
      * <p>{@link #REMOVAL_MARK} is created first and deleted last, both durably. So a half-removed log is not mistaken
      * for a damaged one after a crash. Such a log may be opened again, because a restarted node replays the registry
@@ -259,6 +280,7 @@ public final class GroupDirectories {
         Path directory = dataDirectory.groupDirectory(groupId);
         try {
             if (!disk.exists(directory)) {
+                journal.forget(groupId);
                 return;
             }
             Path mark = directory.resolve(REMOVAL_MARK);
@@ -266,6 +288,8 @@ public final class GroupDirectories {
                 disk.create(mark).close();
             }
             disk.forceDirectory(directory);
+            // Only after the mark: without the journal, the files lack votes and entries.
+            journal.forget(groupId);
             for (String file : disk.list(directory)) {
                 if (!file.equals(REMOVAL_MARK)) {
                     disk.delete(directory.resolve(file));

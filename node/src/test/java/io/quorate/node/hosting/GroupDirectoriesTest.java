@@ -43,6 +43,7 @@ class GroupDirectoriesTest {
                 new NodeId(1),
                 SMALL_SEGMENTS,
                 Runnable::run,
+                Runnable::run,
                 FileRoom.UNLIMITED);
     }
 

@@ -49,6 +49,7 @@ class HostedReplicaTest {
             SELF,
             new LogStoreConfig(4096, 0, 256),
             Runnable::run,
+            Runnable::run,
             FileRoom.UNLIMITED);
     private final ReplicaContext context = new ReplicaContext(
             SELF,

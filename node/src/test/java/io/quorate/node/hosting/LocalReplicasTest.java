@@ -41,6 +41,7 @@ class LocalReplicasTest {
             SELF,
             new LogStoreConfig(4096, 0, 256),
             Runnable::run,
+            Runnable::run,
             FileRoom.UNLIMITED);
     /** The services that only a running replica needs are left out. */
     private final ReplicaContext context = new ReplicaContext(

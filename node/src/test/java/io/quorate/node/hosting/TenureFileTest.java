@@ -45,6 +45,7 @@ class TenureFileTest {
                 new NodeId(1),
                 SMALL_SEGMENTS,
                 Runnable::run,
+                Runnable::run,
                 FileRoom.UNLIMITED);
     }
 

@@ -7,7 +7,6 @@ import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.StoreIdentity;
-import io.quorate.logstore.WriteBuffer;
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.logstore.sim.SimulatedDisk.Operation;
@@ -40,6 +39,7 @@ public final class MachineDisk {
     private static final int SEGMENT_HEADER_BYTES = 4096;
 
     private static final int SECTOR_BYTES = 512;
+    private static final int JOURNAL_ROTS_ONE_IN = 4;
 
     private record CachedImage(long operations, Optional<DurableImages.Image> image) {}
 
@@ -47,7 +47,7 @@ public final class MachineDisk {
     private final int nodeId;
     private final LogStoreConfig config;
     private final Prng prng;
-    private final WriteBuffer writeBuffer = new WriteBuffer(4096);
+    private final JournalImage journal = new JournalImage();
     private final Map<Long, CachedImage> images = new HashMap<>();
     private final Set<Long> underRepair = new TreeSet<>();
     /** Groups whose repair has ever started on this disk. */
@@ -125,6 +125,7 @@ public final class MachineDisk {
         current = new SimulatedDisk(prng.nextLong());
         current.whenPowerFails(onPowerLost);
         images.clear();
+        journal.forget();
         underRepair.clear();
         repaired.clear();
         everRotted = false;
@@ -160,6 +161,10 @@ public final class MachineDisk {
         boolean powerLost = forceFails || prng.nextInt(2) == 0;
         if (!current.isDown() && powerLost) {
             current.crash();
+        }
+        if (prng.nextInt(JOURNAL_ROTS_ONE_IN) == 0) {
+            // Only a start reads the journal, so this is the moment at which its rot matters.
+            JournalImage.rot(current, prng);
         }
         current.heal();
         forceFails = false;
@@ -203,7 +208,7 @@ public final class MachineDisk {
      */
     public Optional<String> rot(long where, boolean sector) {
         Prng place = new Prng(where);
-        List<Long> groups = groups();
+        List<Long> groups = directories();
         if (groups.isEmpty()) {
             return Optional.empty();
         }
@@ -301,13 +306,7 @@ public final class MachineDisk {
         }
         long last = forced(group).map(DurableImages.Image::lastIndex).orElse(0L);
         harm.accept(copy);
-        try (LogStore store = LogStore.open(
-                copy,
-                directory,
-                new StoreIdentity(clusterId, nodeId, group),
-                config,
-                Runnable::run,
-                new WriteBuffer(4096))) {
+        try (LogStore store = open(group, copy)) {
             return store.damage().isPresent() || store.recovered().terms().lastIndex() == last;
         } catch (StorageException refused) {
             return false;
@@ -333,8 +332,14 @@ public final class MachineDisk {
         free();
     }
 
-    /** The groups that have a directory, in order. */
+    /** The groups that have a directory or are in the journal, in order. */
     public List<Long> groups() {
+        Set<Long> all = new TreeSet<>(directories());
+        all.addAll(journal.groups(current));
+        return List.copyOf(all);
+    }
+
+    private List<Long> directories() {
         return current.list(DATA_DIRECTORY.resolve("groups")).stream()
                 .map(Long::valueOf)
                 .sorted()
@@ -379,10 +384,11 @@ public final class MachineDisk {
     private Optional<DurableImages.Image> recover(long groupId) {
         Path directory = DATA_DIRECTORY.resolve("groups").resolve(Long.toString(groupId));
         SimulatedDisk copy = current.forcedOnly(directory);
-        if (copy.list(directory).isEmpty() || isBeingRemoved(copy, directory)) {
-            return Optional.empty();
-        }
         try {
+            if ((copy.list(directory).isEmpty() && !journal.groups(current).contains(groupId))
+                    || isBeingRemoved(copy, directory)) {
+                return Optional.empty();
+            }
             LogStore store = open(groupId, copy);
             if (store.damage().isPresent() && underRepair.contains(groupId)) {
                 return requireNonNull(images.get(groupId), "the image is cached when a repair starts")
@@ -407,9 +413,8 @@ public final class MachineDisk {
     }
 
     private LogStore open(long groupId, SimulatedDisk disk) {
-        Path directory = DATA_DIRECTORY.resolve("groups").resolve(Long.toString(groupId));
         StoreIdentity identity = new StoreIdentity(clusterId, nodeId, groupId);
-        return LogStore.open(disk, directory, identity, config, Runnable::run, writeBuffer);
+        return journal.forced(current).copyFor(groupId).openLog(disk, identity, config, Runnable::run);
     }
 
     /** @throws StorageException if the log is damaged */

@@ -342,6 +342,25 @@ public final class HardStateFile implements AutoCloseable {
     }
 
     /**
+     * Takes over term, vote and durable index from the journal, if they are later. They are durable there, so no entry
+     * has to wait for this file.
+     */
+    public synchronized void adopt(HardState journaled, long durableIndex) {
+        if (isLater(journaled, state)) {
+            state = journaled;
+            dirty = true;
+        }
+        mark(old -> old.durableTo(durableIndex));
+    }
+
+    /** Terms only rise, and a member votes at most once in a term. */
+    public static boolean isLater(HardState one, HardState other) {
+        return one.term() != other.term()
+                ? one.term() > other.term()
+                : one.votedFor().isPresent() && other.votedFor().isEmpty();
+    }
+
+    /**
      * Forces term and vote if they have changed. Does not wait for changed marks alone: marks may be late, and the code
      * that changed them forces them. Writing thread only.
      */

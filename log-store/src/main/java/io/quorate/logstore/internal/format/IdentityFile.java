@@ -15,7 +15,7 @@ import java.nio.file.Path;
  * The file that names the owner of a data directory:
  * <pre>
  *   0  8  magic "QRTNODE\n"
- *   8  4  format version
+ *   8  4  format version: 3 if the directory has a journal, otherwise 2
  *  12  4  node id
  *  16  8  disk id: random, chosen when the directory is created
  *  24  1  length of the cluster id in bytes
@@ -25,9 +25,10 @@ import java.nio.file.Path;
  *
  * @param node the cluster and node; its group id is 0
  */
-public record IdentityFile(StoreIdentity node, long diskId) {
+public record IdentityFile(StoreIdentity node, long diskId, boolean hasJournal) {
     public static final String NAME = "IDENTITY";
 
+    private static final int VERSION_WITH_JOURNAL = 3;
     private static final int BYTES = 512;
     private static final long MAGIC = 0x5152544E4F44450AL;
 
@@ -44,20 +45,31 @@ public record IdentityFile(StoreIdentity node, long diskId) {
                 throw new CorruptLogException(path, 0, 0, "the identity is damaged");
             }
         }
-        Headers.checkVersion(path, bytes);
+        int version = bytes.getInt(8);
+        if (version > VERSION_WITH_JOURNAL) {
+            throw Headers.tooNew(path, "format version " + version, "version " + VERSION_WITH_JOURNAL);
+        }
+        boolean hasJournal = version == VERSION_WITH_JOURNAL;
+        if (!hasJournal) {
+            Headers.checkVersion(path, bytes);
+        }
         String clusterId = new String(bytes.array(), 25, bytes.get(24) & 0xFF, StandardCharsets.UTF_8);
         try {
-            return new IdentityFile(new StoreIdentity(clusterId, bytes.getInt(12), 0), bytes.getLong(16));
+            return new IdentityFile(new StoreIdentity(clusterId, bytes.getInt(12), 0), bytes.getLong(16), hasJournal);
         } catch (IllegalArgumentException e) {
             throw new CorruptLogException(path, 0, 0, "the identity is invalid: " + e.getMessage());
         }
+    }
+
+    public IdentityFile withJournal(boolean journal) {
+        return new IdentityFile(node, diskId, journal);
     }
 
     public ByteBuffer encode() {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES);
         byte[] clusterId = node.clusterId().getBytes(StandardCharsets.UTF_8);
         bytes.putLong(0, MAGIC)
-                .putInt(8, Headers.VERSION)
+                .putInt(8, hasJournal ? VERSION_WITH_JOURNAL : Headers.VERSION)
                 .putInt(12, node.nodeId())
                 .putLong(16, diskId)
                 .put(24, (byte) clusterId.length)

@@ -68,7 +68,7 @@ public final class SegmentedLog {
     private final StoreIdentity identity;
     private final LogStoreConfig config;
     private final Background background;
-    private final FrameWriter writer;
+    private volatile FrameWriter writer;
     private final SegmentFiles files;
     private final SegmentMaker maker;
     private final NextSegment next;
@@ -160,6 +160,16 @@ public final class SegmentedLog {
     /** Position after the last frame of the active segment. */
     private long end() {
         return tally.extent().end();
+    }
+
+    /** Lets another thread write for a while, with its own buffer of the same block size. */
+    public void useWriter(FrameWriter ofThisThread) {
+        writer = ofThisThread;
+    }
+
+    /** Whether a part of a refused append is still in the files; see {@link #takeBack}. */
+    public boolean hasRefusedEntries() {
+        return pendingUndo.isPresent();
     }
 
     public SegmentList segments() {

@@ -20,6 +20,7 @@ import io.quorate.logstore.internal.format.SegmentTally;
 import io.quorate.logstore.internal.format.SnapshotFiles;
 import io.quorate.logstore.internal.format.StaleSectors;
 import io.quorate.logstore.internal.format.UncachedFile;
+import io.quorate.logstore.internal.journal.JournaledLog;
 import io.quorate.logstore.internal.write.CacheMark;
 import io.quorate.logstore.internal.write.FrameWriter;
 import io.quorate.logstore.internal.write.Recycler;
@@ -130,14 +131,20 @@ public final class Recovery {
      * Recovers the log in {@code directory}.
      *
      * @param writer gives the block sizes for writes and reads that bypass the operating system's cache
+     * @param journaled may know a later term, vote and durable index than the files
      */
     public static Result run(
-            Disk disk, Path directory, StoreIdentity identity, LogStoreConfig config, FrameWriter writer)
+            Disk disk,
+            Path directory,
+            StoreIdentity identity,
+            LogStoreConfig config,
+            FrameWriter writer,
+            JournaledLog journaled)
             throws IOException {
         Recovery recovery = new Recovery(disk, directory, identity, config, writer);
         boolean done = false;
         try {
-            Result result = recovery.run();
+            Result result = recovery.run(journaled);
             done = true;
             return result;
         } finally {
@@ -147,19 +154,26 @@ public final class Recovery {
         }
     }
 
-    private Result run() throws IOException {
+    private Result run(JournaledLog journaled) throws IOException {
         names = disk.list(directory);
         if (names.contains(HardStateFile.NAME)) {
             HardStateFile hardState = HardStateFile.open(disk, directory, identity, scratch);
             actions.setHardState(hardState);
+            if (journaled.isOn()) {
+                adopt(journaled, hardState);
+            }
             marks = hardState.marks();
             renameKeptSegment();
+        } else if (journaled.isOn()) {
+            verdicts.checkNewborn(0, journaled.young().settled().index() > 0);
         }
         List<Long> bases = basesOf();
         SnapshotFiles snapshots = SnapshotFiles.find(disk, directory, identity, names);
         actions.setFound(names, marks, snapshots);
         if (marks.resetTo() > 0) {
-            return actions.begin(replacement(snapshots));
+            SegmentHeader header = replacement(snapshots);
+            journaled.release();
+            return actions.begin(header);
         }
         snapshots.ignoreBehind(marks.durableIndex());
         if (bases.isEmpty() && !actions.hasHardState()) {
@@ -180,6 +194,15 @@ public final class Recovery {
         return damage.isPresent()
                 ? actions.leave(segments, terms, damage.get())
                 : actions.accept(segments, terms, nextOffset);
+    }
+
+    /** The journal's claim is about the old log if that is being replaced. */
+    private void adopt(JournaledLog journaled, HardStateFile hardState) {
+        long settledIndex = hardState.marks().resetTo() > 0
+                ? 0
+                : journaled.young().settled().index();
+        hardState.adopt(journaled.state(), settledIndex);
+        actions.setSettledIndex(settledIndex);
     }
 
     /**

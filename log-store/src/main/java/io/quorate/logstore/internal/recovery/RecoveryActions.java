@@ -55,6 +55,10 @@ public final class RecoveryActions {
     private final List<Path> gone = new ArrayList<>();
     private long cutPosition = NO_CUT;
     private long forgottenFrom = NO_CUT;
+    private boolean hasStaleCopy;
+
+    /** The journal knows that the segments are durable up to this index; -1 without a journal. */
+    private long settledIndex = -1;
 
     RecoveryActions(Disk disk, Path directory, StoreIdentity identity, LogStoreConfig config, int writeUnitBytes) {
         this.disk = disk;
@@ -66,6 +70,11 @@ public final class RecoveryActions {
 
     void setHardState(HardStateFile found) {
         hardState = Optional.of(found);
+        hasStaleCopy = found.isDirty();
+    }
+
+    void setSettledIndex(long index) {
+        settledIndex = index;
     }
 
     boolean hasHardState() {
@@ -199,24 +208,40 @@ public final class RecoveryActions {
             HardStateFile.Marks newMarks,
             Optional<Damage> damage)
             throws IOException {
-        active.get().force();
-        if (hardState.isEmpty()) {
-            hardState = Optional.of(HardStateFile.create(disk, directory, identity));
+        if (!isDurable(outcome, newMarks)) {
+            active.get().force();
+            if (hardState.isEmpty()) {
+                hardState = Optional.of(HardStateFile.create(disk, directory, identity));
+            }
+            hardState.get().mark(old -> newMarks);
+            hardState.get().force();
+            disk.forceDirectory(directory);
+        } else if (snapshots.get().newest() > 0) {
+            // A killed process may have named a snapshot without forcing the name, and a trim will rely on it.
+            disk.forceDirectory(directory);
         }
-        boolean repaired = hardState.get().isDirty();
-        hardState.get().mark(old -> newMarks);
-        hardState.get().force();
-        disk.forceDirectory(directory);
         RecoveryReport report = new RecoveryReport(
                 outcome.created(),
                 segments.size(),
                 cutPosition,
-                repaired,
+                hasStaleCopy,
                 missingIndexes.size(),
                 outcome.leftovers(),
                 damagedHeaders.size(),
                 outcome.badSnapshots());
         return result(segments, terms, nextOffset, missingIndexes, damage, report);
+    }
+
+    /**
+     * Whether nothing was changed, and the journal knows all entries to be durable. A start then needs no force for
+     * this log.
+     */
+    private boolean isDurable(Outcome outcome, HardStateFile.Marks newMarks) {
+        return newMarks.durableIndex() == settledIndex
+                && newMarks.equals(marks)
+                && outcome.equals(new Outcome(false, 0, 0))
+                && !cuts()
+                && !hasStaleCopy;
     }
 
     /** Opens a damaged log without changing any file. */
