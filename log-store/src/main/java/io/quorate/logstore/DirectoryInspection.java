@@ -3,6 +3,7 @@ package io.quorate.logstore;
 
 import io.quorate.logstore.internal.format.IdentityFile;
 import io.quorate.logstore.internal.inspect.Findings;
+import io.quorate.logstore.internal.journal.JournalFiles;
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.LockedException;
 import java.io.IOException;
@@ -25,6 +26,7 @@ public final class DirectoryInspection implements AutoCloseable {
     private final Optional<Owner> owner;
     private final Optional<Finding> identityProblem;
     private final TreeSet<Long> groups;
+    private final Optional<Journal> journal;
 
     private DirectoryInspection(
             Disk disk,
@@ -32,13 +34,17 @@ public final class DirectoryInspection implements AutoCloseable {
             Optional<AutoCloseable> lock,
             Optional<Owner> owner,
             Optional<Finding> identityProblem,
-            TreeSet<Long> groups) {
+            TreeSet<Long> groups,
+            boolean hasJournal) {
         this.disk = disk;
         this.root = root;
         this.lock = lock;
         this.owner = owner;
         this.identityProblem = identityProblem;
         this.groups = groups;
+        this.journal = owner.map(known ->
+                        new IdentityFile(new StoreIdentity(known.clusterId(), known.nodeId(), 0), 0, hasJournal))
+                .map(identity -> Journal.inspect(disk, root, identity));
     }
 
     /**
@@ -62,7 +68,9 @@ public final class DirectoryInspection implements AutoCloseable {
         if (disk.exists(directory.resolve(IdentityFile.NAME)) || disk.exists(groups)) {
             TreeSet<Long> all = new TreeSet<>();
             disk.list(groups).forEach(name -> groupOf(name).ifPresent(all::add));
-            return Optional.of(open(disk, directory, all, assumed));
+            DirectoryInspection whole = open(disk, directory, all, assumed);
+            whole.journal.ifPresent(found -> all.addAll(found.groups()));
+            return Optional.of(whole);
         }
         Path parent = directory.getParent();
         Path root = parent != null && parent.endsWith(DataDirectory.GROUPS) ? parent.getParent() : null;
@@ -92,13 +100,21 @@ public final class DirectoryInspection implements AutoCloseable {
         Optional<AutoCloseable> lock = lock(disk, root);
         Path path = root.resolve(IdentityFile.NAME);
         try {
+            IdentityFile found = readIdentity(disk, path);
+            Owner owner = new Owner(found.node().clusterId(), found.node().nodeId(), Optional.of(found.diskId()));
             return new DirectoryInspection(
-                    disk, root, lock, Optional.of(readOwner(disk, path)), Optional.empty(), groups);
+                    disk, root, lock, Optional.of(owner), Optional.empty(), groups, found.hasJournal());
         } catch (StorageException e) {
             Findings findings = new Findings();
             findings.damage(e);
             return new DirectoryInspection(
-                    disk, root, lock, assumed, Optional.of(findings.kept().get(0)), groups);
+                    disk,
+                    root,
+                    lock,
+                    assumed,
+                    Optional.of(findings.kept().get(0)),
+                    groups,
+                    disk.exists(JournalFiles.pathOf(root, 0)));
         }
     }
 
@@ -114,13 +130,12 @@ public final class DirectoryInspection implements AutoCloseable {
         }
     }
 
-    private static Owner readOwner(Disk disk, Path path) {
+    private static IdentityFile readIdentity(Disk disk, Path path) {
         try {
             if (!disk.exists(path)) {
                 throw new CorruptLogException(path, 0, 0, "the identity is missing");
             }
-            IdentityFile found = IdentityFile.read(disk, path);
-            return new Owner(found.node().clusterId(), found.node().nodeId(), Optional.of(found.diskId()));
+            return IdentityFile.read(disk, path);
         } catch (IOException e) {
             throw StorageException.of(path, "cannot be read", e);
         }
@@ -146,6 +161,17 @@ public final class DirectoryInspection implements AutoCloseable {
         return identityProblem;
     }
 
+    /** The torn round and the damaged blocks of the journal, or the reason why a start would refuse it. */
+    public List<Finding> journalFindings() {
+        Findings refusal = new Findings();
+        journal.flatMap(Journal::failure).ifPresent(refusal::damage);
+        return refusal.kept().isEmpty() ? journal.map(Journal::findings).orElse(List.of()) : refusal.kept();
+    }
+
+    public boolean isJournalDamaged() {
+        return journalFindings().stream().anyMatch(found -> found.severity() == Finding.Severity.DAMAGE);
+    }
+
     /** The group ids in ascending order. */
     public List<Long> groups() {
         return List.copyOf(groups);
@@ -160,7 +186,8 @@ public final class DirectoryInspection implements AutoCloseable {
         Owner known =
                 owner.orElseThrow(() -> new IllegalStateException(root + ": the owner of the directory is unknown"));
         Path directory = root.resolve(DataDirectory.GROUPS).resolve(Long.toString(id));
-        return new LogInspection(disk, directory, new StoreIdentity(known.clusterId(), known.nodeId(), id));
+        return new LogInspection(
+                disk, directory, new StoreIdentity(known.clusterId(), known.nodeId(), id), journal.orElseThrow());
     }
 
     @Override

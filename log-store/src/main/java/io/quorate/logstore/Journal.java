@@ -81,6 +81,19 @@ public final class Journal implements AutoCloseable {
         }
     }
 
+    /** Like {@link #read}, but a journal that a start would refuse has a {@link #failure}. */
+    static Journal inspect(Disk disk, Path root, IdentityFile owner) {
+        Journal journal = new Journal(disk, root, LogStoreConfig.DEFAULT, task -> {}, new WriteBuffer(4096));
+        try {
+            journal.replay(owner);
+        } catch (StorageException refusal) {
+            journal.rounds.refuse(refusal);
+        } catch (IOException e) {
+            journal.rounds.refuse(StorageException.of(journal.directory(), "cannot read the journal", e));
+        }
+        return journal;
+    }
+
     /** Returns a journal in memory with one group's part of this one. A dry run may change the copy. */
     public Journal copyFor(long groupId) {
         Journal copy = new Journal(disk, root, LogStoreConfig.DEFAULT, task -> {}, buffer);
@@ -98,7 +111,7 @@ public final class Journal implements AutoCloseable {
         }
     }
 
-    private Path directory() {
+    Path directory() {
         return root.resolve(JournalFiles.DIRECTORY);
     }
 

@@ -4,13 +4,17 @@ package io.quorate.logstore;
 import io.quorate.logstore.internal.format.FrameFormat;
 import io.quorate.logstore.internal.format.FrameReader;
 import io.quorate.logstore.internal.format.Hashes;
+import io.quorate.logstore.internal.format.IdentityFile;
 import io.quorate.logstore.internal.format.Segment;
 import io.quorate.logstore.internal.inspect.OverlayDisk;
 import io.quorate.logstore.internal.inspect.ReportBuilder;
 import io.quorate.logstore.internal.inspect.SegmentWalk;
+import io.quorate.logstore.internal.journal.JournaledLog;
+import io.quorate.logstore.internal.journal.YoungEntries;
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.DiskFile;
 import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,8 +36,14 @@ public final class LogInspection {
     private final Disk disk;
     private final Path directory;
     private final StoreIdentity identity;
+    private final Journal journal;
 
     LogInspection(Disk disk, Path directory, StoreIdentity identity) {
+        this(disk, directory, identity, Journal.inspect(disk, directory, new IdentityFile(identity, 0, false)));
+    }
+
+    LogInspection(Disk disk, Path directory, StoreIdentity identity, Journal journal) {
+        this.journal = journal;
         this.disk = disk;
         this.directory = directory;
         this.identity = identity;
@@ -114,11 +124,15 @@ public final class LogInspection {
     }
 
     private LogReport report(boolean everything, Progress progress) throws IOException {
-        ReportBuilder builder = new ReportBuilder(disk, directory, identity);
+        ReportBuilder builder =
+                new ReportBuilder(disk, directory, identity, journal.rounds().find(group()));
         builder.examine(everything, progress::at);
+        if (journal.failure().isPresent()) {
+            return builder.refused(journal.failure().get());
+        }
         OverlayDisk overlay = new OverlayDisk(disk);
-        try (LogStore store =
-                LogStore.open(overlay, directory, identity, ReportBuilder.CONFIG, task -> {}, new WriteBuffer(4096))) {
+        try (LogStore store = LogStore.open(
+                overlay, directory, identity, ReportBuilder.CONFIG, task -> {}, journal.copyFor(group()))) {
             return builder.opened(store.damage(), store.recoveryReport(), overlay.changes());
         } catch (StorageException refusal) {
             return builder.refused(refusal);
@@ -126,7 +140,8 @@ public final class LogInspection {
     }
 
     /**
-     * Passes the readable entries of all segments to {@code visitor}, in order.
+     * Passes the readable entries of all segments to {@code visitor}, in order, and then those that only the journal
+     * has. The position of these is 0.
      *
      * @param fromIndex the first index to visit
      * @param toIndex the last index to visit
@@ -141,15 +156,45 @@ public final class LogInspection {
                 bases.add(base);
             }
         }
+        long[] lastIndex = {bases.isEmpty() ? 0 : bases.get(bases.size() - 1) - 1};
         for (int i = 0; i < bases.size() && bases.get(i) <= toIndex; i++) {
             boolean isBefore = i + 1 < bases.size() && bases.get(i + 1) <= fromIndex;
-            if (!isBefore && !entriesOf(bases.get(i), fromIndex, toIndex, withPayloads, visitor)) {
+            if (!isBefore && !entriesOf(bases.get(i), fromIndex, toIndex, withPayloads, visitor, lastIndex)) {
                 return;
             }
         }
+        YoungEntries young =
+                journal.rounds().find(group()).map(JournaledLog::young).orElse(YoungEntries.NONE);
+        for (LogEntry entry : young.from(Math.max(fromIndex, lastIndex[0] + 1))) {
+            if (entry.index() > toIndex || !visitor.onEntry(entryInJournal(entry, withPayloads))) {
+                return;
+            }
+        }
+        journal.failure().ifPresent(lost -> visitor.onUnreadable(lost.file(), 0, 0));
     }
 
-    private boolean entriesOf(long base, long fromIndex, long toIndex, boolean withPayloads, EntryVisitor visitor)
+    private StoredEntry entryInJournal(LogEntry entry, boolean withPayload) {
+        FrameFormat.Header header = new FrameFormat.Header();
+        header.encode(entry, 0, 0, 0);
+        return new StoredEntry(
+                journal.directory(),
+                0,
+                entry.index(),
+                entry.term(),
+                entry.type().code(),
+                entry.baseOffset(),
+                entry.recordCount(),
+                entry.timestampMillis(),
+                false,
+                entry.payload().size(),
+                header.payloadChecksum(),
+                true,
+                withPayload ? Optional.of(entry.payload()) : Optional.empty());
+    }
+
+    /** @param lastIndex is raised to the highest index that the segment has */
+    private boolean entriesOf(
+            long base, long fromIndex, long toIndex, boolean withPayloads, EntryVisitor visitor, long[] lastIndex)
             throws IOException {
         Path path = directory.resolve(Segment.fileName(base));
         boolean[] proceed = {true};
@@ -160,6 +205,7 @@ public final class LogInspection {
                 @Override
                 public boolean frame(long position, boolean isIntact) throws IOException {
                     long index = reader.header().index();
+                    lastIndex[0] = Math.max(lastIndex[0], index);
                     if (index < fromIndex) {
                         return true;
                     }

@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param moreFindings how many findings were left out
  * @param moreDamage how many of them are damage
  * @param nextStart the predicted outcome of the next start
+ * @param journal empty unless the node's journal knows this log
  */
 public record LogReport(
         long group,
@@ -25,7 +26,43 @@ public record LogReport(
         List<Finding> findings,
         long moreFindings,
         long moreDamage,
-        NextStart nextStart) {
+        NextStart nextStart,
+        Optional<JournalPart> journal) {
+
+    /** The report of a log without a journal. */
+    public LogReport(
+            long group,
+            Path directory,
+            List<Slot> hardState,
+            List<SegmentReport> segments,
+            List<SnapshotReport> snapshots,
+            List<String> otherFiles,
+            List<Finding> findings,
+            long moreFindings,
+            long moreDamage,
+            NextStart nextStart) {
+        this(
+                group,
+                directory,
+                hardState,
+                segments,
+                snapshots,
+                otherFiles,
+                findings,
+                moreFindings,
+                moreDamage,
+                nextStart,
+                Optional.empty());
+    }
+
+    /**
+     * The journal's part of a log. A start uses its term and vote unless the hard state has later ones.
+     *
+     * @param votedFor node id, or 0 if there is no vote
+     * @param settledIndex the segments were durable up to this index
+     * @param lastIndex the journal has the entries after {@code settledIndex} up to this one
+     */
+    public record JournalPart(long term, int votedFor, long settledIndex, long lastIndex) {}
 
     /**
      * One copy of the hard state.

@@ -93,7 +93,7 @@ abstract class AbstractLogVerb extends Verb {
         return Optional.of(new Owner(cluster, node, Optional.empty()));
     }
 
-    private static CliException notFound(String what) {
+    static CliException notFound(String what) {
         return new CliException(
                 ExitCode.NOT_FOUND, "NO_LOG", what, "data.dir of the node's configuration names it", null);
     }

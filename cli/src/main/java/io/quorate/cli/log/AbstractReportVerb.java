@@ -48,7 +48,11 @@ abstract class AbstractReportVerb extends AbstractLogVerb {
         } else {
             text.printSummary(found, groups.size(), damaged);
         }
-        return damaged > 0 || found.identityProblem().isPresent() ? ExitCode.UNHEALTHY : ExitCode.OK;
+        return damaged > 0
+                        || found.isJournalDamaged()
+                        || found.identityProblem().isPresent()
+                ? ExitCode.UNHEALTHY
+                : ExitCode.OK;
     }
 
     private LogReport report(LogInspection log) throws IOException {
@@ -72,6 +76,8 @@ abstract class AbstractReportVerb extends AbstractLogVerb {
                         .orElse(null),
                 "identityProblem",
                 found.identityProblem().map(Finding::what).orElse(null),
+                "journalFindings",
+                found.journalFindings().stream().map(ReportJson::of).toList(),
                 "damagedGroups",
                 damaged,
                 "groups",

@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "log",
-        header = "Examine the files of a stopped node, without changing them.",
+        header = "Examine the files of a stopped node, or settle its journal.",
         synopsisSubcommandLabel = "VERB")
 public final class LogVerb extends Verb {
     private LogVerb(CliContext context) {
@@ -20,7 +20,8 @@ public final class LogVerb extends Verb {
         return new CommandLine(new LogVerb(context))
                 .addSubcommand(new InspectVerb(context))
                 .addSubcommand(new VerifyVerb(context))
-                .addSubcommand(new DumpVerb(context));
+                .addSubcommand(new DumpVerb(context))
+                .addSubcommand(new SettleVerb(context));
     }
 
     @Override

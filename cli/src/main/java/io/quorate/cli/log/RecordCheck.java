@@ -41,7 +41,8 @@ final class RecordCheck implements EntryVisitor {
                 check.findings,
                 report.moreFindings() + check.leftOut,
                 report.moreDamage() + check.leftOut,
-                report.nextStart());
+                report.nextStart(),
+                report.journal());
     }
 
     @Override

@@ -15,21 +15,45 @@ final class ReportJson {
 
     static Map<String, Object> of(LogReport report) {
         return Json.object(
-                "group", report.group(),
-                "directory", report.directory().toString(),
-                "damaged", report.isDamaged(),
-                "hardState", report.hardState().stream().map(ReportJson::of).toList(),
-                "segments", report.segments().stream().map(ReportJson::of).toList(),
-                "snapshots", report.snapshots().stream().map(ReportJson::of).toList(),
-                "otherFiles", report.otherFiles(),
-                "findings", report.findings().stream().map(ReportJson::of).toList(),
-                "moreFindings", report.moreFindings(),
-                "moreDamage", report.moreDamage(),
+                "group",
+                report.group(),
+                "directory",
+                report.directory().toString(),
+                "damaged",
+                report.isDamaged(),
+                "hardState",
+                report.hardState().stream().map(ReportJson::of).toList(),
+                "journal",
+                report.journal().map(ReportJson::of).orElse(null),
+                "segments",
+                report.segments().stream().map(ReportJson::of).toList(),
+                "snapshots",
+                report.snapshots().stream().map(ReportJson::of).toList(),
+                "otherFiles",
+                report.otherFiles(),
+                "findings",
+                report.findings().stream().map(ReportJson::of).toList(),
+                "moreFindings",
+                report.moreFindings(),
+                "moreDamage",
+                report.moreDamage(),
                 "nextStart",
-                        Json.object(
-                                "refusal", report.nextStart().refusal().orElse(null),
-                                "repair", report.nextStart().repair().orElse(null),
-                                "changes", report.nextStart().changes()));
+                Json.object(
+                        "refusal", report.nextStart().refusal().orElse(null),
+                        "repair", report.nextStart().repair().orElse(null),
+                        "changes", report.nextStart().changes()));
+    }
+
+    private static Map<String, Object> of(LogReport.JournalPart part) {
+        return Json.object(
+                "term",
+                part.term(),
+                "votedFor",
+                part.votedFor() == 0 ? null : part.votedFor(),
+                "settledIndex",
+                part.settledIndex(),
+                "lastIndex",
+                part.lastIndex());
     }
 
     private static Map<String, Object> of(Slot slot) {

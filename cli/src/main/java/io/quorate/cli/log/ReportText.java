@@ -33,13 +33,21 @@ final class ReportText {
                 .orElse("of an unknown node");
         terminal.println(found.root() + " · " + owner + (found.isLocked() ? "" : " · no LOCK file, so not locked"));
         found.identityProblem().ifPresent(this::print);
+        found.journalFindings().forEach(this::print);
     }
 
     void print(LogReport report) {
         terminal.println("");
         terminal.println(
                 "group " + report.group() + (report.group() == 0 ? " (metadata)" : "") + " · " + hardState(report));
-        format.print(terminal, segments(report));
+        if (!isOnlyInJournal(report)) {
+            format.print(terminal, segments(report));
+        }
+        report.journal()
+                .ifPresent(part -> terminal.println("journal · " + vote(part.term(), part.votedFor()) + " · "
+                        + (part.lastIndex() > part.settledIndex()
+                                ? "entries " + (part.settledIndex() + 1) + " to " + part.lastIndex()
+                                : "no entries")));
         for (SnapshotReport snapshot : report.snapshots()) {
             terminal.println("snapshot " + snapshot.file() + " · "
                     + (snapshot.isIntact()
@@ -73,18 +81,34 @@ final class ReportText {
                 .orElse(changes);
     }
 
+    private static boolean isOnlyInJournal(LogReport report) {
+        return report.hardState().isEmpty()
+                && report.segments().isEmpty()
+                && report.journal().isPresent();
+    }
+
+    private static String vote(long term, int votedFor) {
+        return "term " + term + ", voted for " + (votedFor == 0 ? "nobody" : "node " + votedFor);
+    }
+
     private static String hardState(LogReport report) {
         if (report.hardState().isEmpty()) {
-            return "no hard state";
+            return isOnlyInJournal(report) ? "no files" : "no hard state";
         }
         Optional<Slot> newest = report.newestHardState();
         if (newest.isEmpty()) {
             return "term and vote are lost: both copies are damaged";
         }
         Slot state = newest.get();
-        return "term " + state.term() + ", voted for "
-                + (state.votedFor() == 0 ? "nobody" : "node " + state.votedFor()) + " · durable to "
-                + state.durableIndex() + " · copies " + slot(report.hardState().get(0)) + " and "
+        String vote = report.journal()
+                .filter(part -> part.term() > state.term() || (part.term() == state.term() && part.votedFor() != 0))
+                .map(part -> vote(part.term(), part.votedFor()))
+                .orElse(vote(state.term(), state.votedFor()));
+        long durableIndex = Math.max(
+                state.durableIndex(),
+                report.journal().map(LogReport.JournalPart::lastIndex).orElse(0L));
+        return vote + " · durable to " + durableIndex + " · copies "
+                + slot(report.hardState().get(0)) + " and "
                 + slot(report.hardState().get(1));
     }
 
@@ -145,7 +169,9 @@ final class ReportText {
         }
         terminal.println(
                 damaged == 0
-                        ? groups + (groups == 1 ? " group" : " groups") + ", no damage"
+                        ? groups
+                                + (groups == 1 ? " group" : " groups")
+                                + (found.isJournalDamaged() ? ", damage in the journal" : ", no damage")
                         : damaged + " of " + groups + (groups == 1 ? " group" : " groups") + " damaged");
     }
 }

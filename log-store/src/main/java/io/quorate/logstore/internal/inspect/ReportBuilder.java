@@ -16,11 +16,13 @@ import io.quorate.logstore.internal.format.SectorChecksums;
 import io.quorate.logstore.internal.format.Segment;
 import io.quorate.logstore.internal.format.SnapshotFiles;
 import io.quorate.logstore.internal.format.StaleSectors;
+import io.quorate.logstore.internal.journal.JournaledLog;
 import io.quorate.logstore.internal.recovery.Repair;
 import io.quorate.logstore.internal.recovery.Verdicts;
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.DurableFile;
 import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.NodeId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,6 +40,7 @@ public final class ReportBuilder {
     private final Disk disk;
     private final Path directory;
     private final StoreIdentity identity;
+    private final Optional<JournaledLog> journaled;
     private final Verdicts verdicts;
     private final Findings findings = new Findings();
     private final List<Long> bases = new ArrayList<>();
@@ -51,7 +54,8 @@ public final class ReportBuilder {
         void at(Path file, long position, long size);
     }
 
-    public ReportBuilder(Disk disk, Path directory, StoreIdentity identity) {
+    public ReportBuilder(Disk disk, Path directory, StoreIdentity identity, Optional<JournaledLog> journaled) {
+        this.journaled = journaled;
         this.disk = disk;
         this.directory = directory;
         this.identity = identity;
@@ -66,8 +70,8 @@ public final class ReportBuilder {
     public void examine(boolean everything, Progress progress) throws IOException {
         List<String> names = disk.list(directory);
         sortFiles(names);
-        HardStateFile.Marks marks =
-                hardState.newest().map(HardStateFile.Slot::marks).orElse(HardStateFile.Marks.INITIAL);
+        Optional<HardStateFile.Slot> newest = hardState.newest().map(this::withJournal);
+        HardStateFile.Marks marks = newest.map(HardStateFile.Slot::marks).orElse(HardStateFile.Marks.INITIAL);
         try (StaleSectors stale = StaleSectors.find(disk, directory, identity, names, marks.firstSegment())) {
             segments = new LogWalk(disk, directory, identity, findings, stale, marks, everything, progress)
                     .segments(bases);
@@ -75,8 +79,17 @@ public final class ReportBuilder {
         if (hardState.copies().isEmpty()) {
             findings.check(() -> verdicts.checkNewborn(bases.size(), lastEntry().index() > 0));
         }
-        hardState.newest().ifPresent(this::compareWithSegments);
+        newest.ifPresent(this::compareWithSegments);
         otherFiles.forEach(this::reportOtherFile);
+    }
+
+    private HardStateFile.Slot withJournal(HardStateFile.Slot slot) {
+        return journaled
+                .map(log -> new HardStateFile.Slot(
+                        slot.sequence(),
+                        HardStateFile.isLater(log.state(), slot.state()) ? log.state() : slot.state(),
+                        slot.marks().durableTo(log.young().settled().index())))
+                .orElse(slot);
     }
 
     /** Sorts the files by kind, and reads the hard state and the snapshots. */
@@ -175,6 +188,15 @@ public final class ReportBuilder {
                 findings.kept(),
                 findings.more(),
                 findings.moreDamage(),
-                nextStart);
+                nextStart,
+                journaled.map(ReportBuilder::partOf));
+    }
+
+    private static LogReport.JournalPart partOf(JournaledLog log) {
+        return new LogReport.JournalPart(
+                log.state().term(),
+                log.state().votedFor().map(NodeId::value).orElse(0),
+                log.young().settled().index(),
+                log.young().last().index());
     }
 }

@@ -64,8 +64,7 @@ public record Replay(int file, long lap, int fileBlocks, List<Finding> findings)
             }
         }
         throw new LostStateException(
-                readers.get(newer).path(),
-                "the journal has no checkpoint: it is damaged, or comes from another data directory");
+                readers.get(newer).path(), "the journal has no checkpoint: it is damaged, or comes from another node");
     }
 
     private static void applyAll(RoundReader reader, Consumer<LogUpdate> apply) throws IOException {

@@ -270,6 +270,11 @@ public final class Rounds {
         return fault;
     }
 
+    /** Notes why the {@link #replay} did not finish. */
+    public void refuse(StorageException reason) {
+        failure = reason;
+    }
+
     public Optional<StorageException> failure() {
         return Optional.ofNullable(failure);
     }

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.log;
+
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.base.Verb;
+import io.quorate.cli.nodes.ChangeOutput;
+import io.quorate.logstore.DataDirectory;
+import io.quorate.logstore.DirectoryInspection;
+import io.quorate.logstore.DirectoryInspection.Owner;
+import io.quorate.logstore.Journal;
+import io.quorate.logstore.LogStoreConfig;
+import io.quorate.logstore.StorageException;
+import io.quorate.logstore.WriteBuffer;
+import io.quorate.logstore.io.NioDisk;
+import io.quorate.logstore.io.ReadOnlyNioDisk;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "settle",
+        header = "Move the journal of a stopped node into its logs, and remove it.",
+        description = {
+            "The files then have the format of releases without a journal. The cluster's feature level does not change.",
+            "It can be repeated after a failure. The next start of this release makes a new journal."
+        })
+final class SettleVerb extends Verb {
+    @SuppressWarnings("NullAway.Init") // picocli requires a value
+    @Parameters(paramLabel = "DIR", description = "The node's data.dir.")
+    private Path directory;
+
+    @Mixin
+    private ChangeOutput output = new ChangeOutput();
+
+    SettleVerb(CliContext context) {
+        super(context);
+    }
+
+    @Override
+    public Integer call() {
+        Path path =
+                context.workingDirectory().resolve(directory).toAbsolutePath().normalize();
+        try {
+            Owner owner =
+                    ownerOf(path).orElseThrow(() -> AbstractLogVerb.notFound(path + " is not a node's data directory"));
+            int logs = settle(path, owner);
+            output.print(terminal(), "settled " + logs + (logs == 1 ? " log; " : " logs; ") + path + " has no journal");
+            return ExitCode.OK;
+        } catch (StorageException e) {
+            throw new CliException(
+                    ExitCode.PRECONDITION,
+                    "DATA_DIRECTORY",
+                    e.getMessage(),
+                    "the node must be stopped, its disk must have room, and its logs must be intact: see quorate log verify",
+                    e);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Optional<Owner> ownerOf(Path path) throws IOException {
+        Optional<DirectoryInspection> found = Files.isDirectory(path)
+                ? DirectoryInspection.find(new ReadOnlyNioDisk(), path, Optional.empty())
+                : Optional.empty();
+        if (found.isEmpty()) {
+            return Optional.empty();
+        }
+        try (DirectoryInspection inspection = found.get()) {
+            return inspection.root().equals(path) ? inspection.owner() : Optional.empty();
+        }
+    }
+
+    private static int settle(Path path, Owner owner) {
+        NioDisk disk = new NioDisk();
+        LogStoreConfig config = LogStoreConfig.DEFAULT.startingSmall();
+        try (DataDirectory locked = DataDirectory.open(disk, path, owner.clusterId(), owner.nodeId(), 0);
+                Journal journal = Journal.open(
+                        disk,
+                        locked.root(),
+                        config,
+                        task -> {},
+                        WriteBuffer.of(disk, path, config, WriteBuffer.DEFAULT_BYTES))) {
+            int logs = journal.groups().size();
+            journal.dissolve(config);
+            return logs;
+        }
+    }
+}
