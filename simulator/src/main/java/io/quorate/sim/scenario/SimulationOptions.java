@@ -300,7 +300,7 @@ public record SimulationOptions(
                 faultyMillis,
                 20,
                 new RaftConfig(20, 3, PLENTY_BYTES, PLENTY_BYTES, 256, PLENTY_BYTES, PLENTY_BYTES).quiescingAfter(50),
-                logStore,
+                LogStoreConfig.DEFAULT,
                 new DiskLimits(400, 32 << 20, 16 << 20, 1_000),
                 HOUR_MILLIS,
                 maxInflightBytes,
