@@ -91,6 +91,9 @@ public final class LogStore implements AutoCloseable {
     /** True while the files have changes that the journal does not know. {@link #force} ends that. */
     private volatile boolean isAheadOfJournal;
 
+    /** See {@code Recovery.Result}. */
+    private volatile boolean isForceDeferred;
+
     private volatile boolean isSettling;
     private volatile boolean isClosed;
 
@@ -134,7 +137,7 @@ public final class LogStore implements AutoCloseable {
         this.journal = journal;
         this.journaled = journal.rounds().logOf(identity.groupId());
         this.recovered = RecoveredLog.empty();
-        if (journaled.isOn() && journaled.young().settled().index() == 0 && !disk.exists(directory)) {
+        if (journaled.isOn() && journaled.young().settled().index() == 0 && Recovery.hasNoLog(disk, directory)) {
             recovered = journaled.recoveredAfter(recovered.terms());
         } else {
             open = recover();
@@ -152,6 +155,7 @@ public final class LogStore implements AutoCloseable {
         Background background = new Background(executor);
         SegmentedLog log = open(result, background);
         damage.reset(result.damage());
+        isForceDeferred = result.isForceDeferred();
         journaled.adopt(result.hardState().state());
         if (result.damage().isEmpty()) {
             journaled.settledTo(log.segments().active().extent());
@@ -638,6 +642,10 @@ public final class LogStore implements AutoCloseable {
     private void run(String what, Change change) {
         runWithoutHold(what, now -> {
             try (Disk.Hold held = disk.hold()) {
+                if (isForceDeferred) {
+                    now.log().forceAsFound();
+                    isForceDeferred = false;
+                }
                 change.apply(now);
             }
         });

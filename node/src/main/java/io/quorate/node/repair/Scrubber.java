@@ -115,9 +115,12 @@ public final class Scrubber {
     private void beginPass() {
         beganNanos = loop.clock().nanoTime();
         passBytes = 0;
-        passLogs = 0;
-        toDo.addAll(replicas.get());
-        passLogsInAll = toDo.size();
+
+        List<Replica> all = replicas.get();
+        // A log without a sealed segment is done at once.
+        all.stream().filter(replica -> replica.store().segments().size() > 1).forEach(toDo::add);
+        passLogsInAll = all.size();
+        passLogs = all.size() - toDo.size();
         nextLog();
     }
 

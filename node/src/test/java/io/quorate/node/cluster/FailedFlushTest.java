@@ -9,6 +9,7 @@ import static io.quorate.node.cluster.VirtualCluster.send;
 import static io.quorate.node.cluster.VirtualCluster.target;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk.Operation;
@@ -33,6 +34,12 @@ class FailedFlushTest {
     private final VirtualCluster cluster = VirtualCluster.started(3);
     private final TopicPartition orders = cluster.topic("orders");
     private final long group = groupOf(orders);
+
+    /** A partition that has the disk to itself is flushed to its own files, from its second append on. */
+    private void bypassJournal() {
+        assertEquals(0, cluster.append(orders, plain("first")).baseOffset);
+        cluster.run(10);
+    }
 
     private long groupOf(TopicPartition partition) {
         Result.Ok<ClusterView.TopicView> topic =
@@ -66,13 +73,14 @@ class FailedFlushTest {
     @Test
     @DisplayName("stops a follower from acknowledging and voting, while the other replicas continue")
     void follower() {
+        bypassJournal();
         VirtualNode broken = cluster.follower(orders);
         failNextFlush(broken);
-        assertEquals(0, cluster.append(orders, plain("a")).baseOffset);
+        assertEquals(1, cluster.append(orders, plain("a")).baseOffset);
         cluster.await("the follower has failed", () -> hasFailed(broken));
 
         List<PeerMessage> sent = sentBy(broken);
-        assertEquals(1, cluster.append(orders, plain("b")).baseOffset);
+        assertEquals(2, cluster.append(orders, plain("b")).baseOffset);
         cluster.leader(orders).kill();
         cluster.run(5_000);
 
@@ -83,6 +91,7 @@ class FailedFlushTest {
     @DisplayName(
             "fails a leader: waiting appends have an unknown outcome, later ones are refused, and a peer takes over")
     void leader() {
+        bypassJournal();
         VirtualNode broken = cluster.leader(orders);
         AppendTarget target = target(broken, orders);
         failNextFlush(broken);
@@ -97,8 +106,8 @@ class FailedFlushTest {
         assertEquals(Reason.LEADERSHIP_LOST, queuedBehind.refusal.reason());
         assertEquals(Reason.REPLICA_FAILED, later.refusal.reason());
         assertNotSame(broken, successor);
-        assertEquals(0, cluster.append(orders, batch(77, 0, 0, "a")).baseOffset, "the batch is in the log once");
-        assertEquals(1, cluster.append(orders, batch(77, 0, 1, "b")).baseOffset);
+        assertEquals(1, cluster.append(orders, batch(77, 0, 0, "a")).baseOffset, "the batch is in the log once");
+        assertEquals(2, cluster.append(orders, batch(77, 0, 1, "b")).baseOffset);
     }
 
     @Test
@@ -126,8 +135,31 @@ class FailedFlushTest {
     }
 
     @Test
+    @DisplayName("of the journal acknowledges nothing and ends the node, which catches up after a restart")
+    void journal() {
+        VirtualNode broken = cluster.leader(orders);
+        broken.disk().injectOnce(Operation.FORCE, path -> path.startsWith("/data/journal"));
+
+        VirtualCluster.Append append = send(target(broken, orders), batch(77, 0, 0, "a"));
+        AssertionError stop = assertThrows(AssertionError.class, () -> cluster.run(1_000));
+
+        assertTrue(stop.getCause().getMessage().contains("cannot write the journal"), stop.getCause()::toString);
+        assertEquals(Reason.LEADERSHIP_LOST, append.refusal.reason());
+
+        broken.crash();
+        broken.start();
+        cluster.awaitReady();
+        assertEquals(0, cluster.append(orders, batch(77, 0, 0, "a")).baseOffset);
+        cluster.await(
+                "the replica has caught up",
+                () -> VirtualCluster.localTail(broken, orders) instanceof Result.Ok
+                        && marks(broken, orders).highWatermark() == 1);
+    }
+
+    @Test
     @DisplayName("shows in the node's view; after a restart the replica catches up from its durable log")
     void restart() {
+        bypassJournal();
         VirtualNode broken = cluster.follower(orders);
         failNextFlush(broken);
         cluster.append(orders, plain("a"));
@@ -144,6 +176,6 @@ class FailedFlushTest {
                 "the replica has caught up",
                 () -> broken.api().isReady()
                         && VirtualCluster.localTail(broken, orders) instanceof Result.Ok
-                        && marks(broken, orders).highWatermark() == 1);
+                        && marks(broken, orders).highWatermark() == 2);
     }
 }

@@ -220,6 +220,8 @@ class FailureTest {
     @DisplayName("a failed flush fails that replica until a restart, and no other replica on the node")
     void failedFlush() {
         TopicPartition payments = cluster.topic("payments");
+        // The next append of the same partition bypasses the journal.
+        cluster.append(orders, plain("first"));
         VirtualNode broken = cluster.leader(orders);
         long group = broken.api().topic("orders") instanceof Result.Ok<ClusterView.TopicView> topic
                 ? topic.value().partitions().get(0).groupId()

@@ -231,10 +231,11 @@ class GroupsTopicTest {
     @DisplayName("deletes its old entries, moves to a new node as a snapshot, and survives a power failure")
     void snapshots() {
         start(3);
-        Path oldest = firstSegment(group.coordinator());
         fillLog(250);
         cluster.run(1_000);
-        assertNotEquals(oldest, firstSegment(group.coordinator()));
+        assertNotEquals(
+                "00000000000000000001.log",
+                firstSegment(group.coordinator()).getFileName().toString());
 
         cluster.join(4);
         coordinateAt(cluster.node(4));

@@ -11,10 +11,10 @@ import static io.quorate.node.cluster.VirtualCluster.refusalOf;
 import static io.quorate.node.cluster.VirtualCluster.send;
 import static io.quorate.node.cluster.VirtualCluster.target;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.logstore.Journal;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.WriteBuffer;
@@ -271,7 +271,11 @@ class SnapshotTest {
         cluster.await(
                 "the deleted topic is gone from the disk",
                 () -> !away.disk().list(Path.of("/data/groups")).contains("2"));
-        assertFalse(away.disk().list(Path.of("/data/groups/3")).isEmpty());
+        cluster.run(1_000);
+        assertEquals(
+                List.of(0L, 1L, 3L, 4L),
+                Journal.read(away.disk(), Path.of("/data"), new WriteBuffer(4096))
+                        .groups());
         append(3, 5);
         cluster.await("the replica has all records", () -> has(away, 5));
     }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster;
 
+import io.quorate.logstore.Journal;
+import io.quorate.logstore.WriteBuffer;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.NodeRuntime;
 import io.quorate.node.NodeSettings;
@@ -175,6 +177,7 @@ final class VirtualNode {
     }
 
     void start() {
+        fatal = null;
         process = new NodeProcess(time, new MachineClock());
         runtime = new NodeRuntime(
                 settings,
@@ -248,10 +251,15 @@ final class VirtualNode {
         }
     }
 
+    private Journal openJournal() {
+        return Journal.open(disk, Path.of("/data"), settings.logStore(), Runnable::run, new WriteBuffer(4096));
+    }
+
     /** Deletes the log of one group. The node must be down. */
     void loseGroup(long groupId) {
         Path directory = Path.of("/data/groups/" + groupId);
-        try {
+        try (Journal journal = openJournal()) {
+            journal.forget(groupId);
             for (String file : disk.list(directory)) {
                 disk.delete(directory.resolve(file));
             }

@@ -63,6 +63,9 @@ public record Replay(int file, long lap, int fileBlocks, List<Finding> findings)
                 return new Replay(file, newest.lap(), newest.fileBlocks(), reader.findings());
             }
         }
+        for (RoundReader reader : readers) {
+            reader.checkReadable();
+        }
         throw new LostStateException(
                 readers.get(newer).path(), "the journal has no checkpoint: it is damaged, or comes from another node");
     }

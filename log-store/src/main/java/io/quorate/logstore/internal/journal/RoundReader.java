@@ -63,6 +63,11 @@ final class RoundReader {
         return List.copyOf(findingsByBlock.values());
     }
 
+    /** Throws the error of an unreadable block, if there is one. */
+    void checkReadable() throws IOException {
+        window.checkReadable(0, window.fileBlocks());
+    }
+
     /** Refuses a file that has lost its end. */
     void checkHas(long blocks) {
         if (window.fileBlocks() < blocks) {

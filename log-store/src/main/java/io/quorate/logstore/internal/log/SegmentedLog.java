@@ -29,6 +29,7 @@ import io.quorate.logstore.internal.write.SegmentOutput;
 import io.quorate.logstore.internal.write.SidecarWriter;
 import io.quorate.logstore.internal.write.ZeroFiller;
 import io.quorate.logstore.io.Disk;
+import io.quorate.logstore.io.DiskFile;
 import io.quorate.logstore.io.NoHandleException;
 import io.quorate.logstore.io.NoSpaceException;
 import io.quorate.logstore.io.OpenDirectory;
@@ -619,6 +620,14 @@ public final class SegmentedLog {
         if (disk.exists(sidecar)) {
             disk.delete(sidecar);
         }
+    }
+
+    /** Forces the active segment and the directory, if recovery has not done so. Any thread. */
+    public void forceAsFound() throws IOException {
+        try (DiskFile file = disk.open(activePath())) {
+            file.force();
+        }
+        disk.forceDirectory(directory);
     }
 
     public void force() throws IOException {

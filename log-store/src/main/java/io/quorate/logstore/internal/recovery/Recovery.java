@@ -21,6 +21,7 @@ import io.quorate.logstore.internal.format.SnapshotFiles;
 import io.quorate.logstore.internal.format.StaleSectors;
 import io.quorate.logstore.internal.format.UncachedFile;
 import io.quorate.logstore.internal.journal.JournaledLog;
+import io.quorate.logstore.internal.journal.YoungEntries;
 import io.quorate.logstore.internal.write.CacheMark;
 import io.quorate.logstore.internal.write.FrameWriter;
 import io.quorate.logstore.internal.write.Recycler;
@@ -81,6 +82,7 @@ public final class Recovery {
     private HardStateFile.Marks marks = HardStateFile.Marks.INITIAL;
     private List<String> names = List.of();
     private StaleSectors stale = StaleSectors.NONE;
+    private YoungEntries young = YoungEntries.NONE;
     private Optional<Damage> damage = Optional.empty();
 
     /** Why headers could not be read, by base index. */
@@ -111,6 +113,8 @@ public final class Recovery {
      * @param terms the terms of the entries, up to the damage if there is any
      * @param missingIndexes sealed segments whose sidecar must be written
      * @param gone large files to delete in the background
+     * @param isForceDeferred whether the last segment and the directory must still be forced before the next change. All
+     *     entries are durable, but a killed process may have left a name or a truncation unforced
      */
     public record Result(
             List<Segment> segments,
@@ -125,7 +129,8 @@ public final class Recovery {
             List<SegmentTally> missingIndexes,
             List<Path> gone,
             Optional<Damage> damage,
-            RecoveryReport report) {}
+            RecoveryReport report,
+            boolean isForceDeferred) {}
 
     /**
      * Recovers the log in {@code directory}.
@@ -151,6 +156,23 @@ public final class Recovery {
             if (!done) {
                 recovery.actions.closeFiles();
             }
+        }
+    }
+
+    /** Whether the directory is NEW or NEWBORN. Finishing it would need free space, so that may wait. */
+    public static boolean hasNoLog(Disk disk, Path directory) throws IOException {
+        for (String name : disk.list(directory)) {
+            if (!name.endsWith(DurableFile.TEMPORARY_SUFFIX)
+                    && !(name.equals(Segment.fileName(1)) && isBare(disk, directory.resolve(name)))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static boolean isBare(Disk disk, Path segment) throws IOException {
+        try (DiskFile file = disk.open(segment)) {
+            return file.size() == SegmentHeader.BYTES;
         }
     }
 
@@ -203,6 +225,7 @@ public final class Recovery {
                 : journaled.young().settled().index();
         hardState.adopt(journaled.state(), settledIndex);
         actions.setSettledIndex(settledIndex);
+        young = journaled.young();
     }
 
     /**
@@ -440,8 +463,30 @@ public final class Recovery {
             actions.cutActiveAt(scan.end());
             return;
         }
+        OptionalLong end = behind.isEmpty() ? endBeforeYoung(reader, scan, size) : OptionalLong.empty();
+        if (end.isPresent()) {
+            extend(end.getAsLong(), young.settled(), young.all().get(0).baseOffset());
+            note(rot(path, scan, scan.nextIndex(), rot.get()));
+            return;
+        }
         note(rot(path, scan, behind.map(found -> found.firstIndex() - 1).orElse(Damage.OPEN_END), rot.get()));
         behind.ifPresent(found -> extend(found.end(), found.last(), found.nextOffset()));
+    }
+
+    /**
+     * The end of the damaged frame, if it is the segment's last one and young entries follow it. The damage is then one
+     * entry in the middle of the log.
+     */
+    private OptionalLong endBeforeYoung(FrameReader reader, SegmentScan scan, long size) throws IOException {
+        if (young.isEmpty()
+                || scan.nextIndex() != young.settled().index()
+                || reader.look(scan.end(), size) != FrameReader.Look.DAMAGED
+                || reader.header().index() != scan.nextIndex()
+                || reader.header().term() != young.settled().term()) {
+            return OptionalLong.empty();
+        }
+        long end = reader.after(scan.end());
+        return end <= size && stale.isMissing(reader, end, size) ? OptionalLong.of(end) : OptionalLong.empty();
     }
 
     private Optional<String> whyRot(

@@ -56,6 +56,7 @@ public final class RecoveryActions {
     private long cutPosition = NO_CUT;
     private long forgottenFrom = NO_CUT;
     private boolean hasStaleCopy;
+    private boolean isForceDeferred;
 
     /** The journal knows that the segments are durable up to this index; -1 without a journal. */
     private long settledIndex = -1;
@@ -208,16 +209,14 @@ public final class RecoveryActions {
             HardStateFile.Marks newMarks,
             Optional<Damage> damage)
             throws IOException {
-        if (!isDurable(outcome, newMarks)) {
+        isForceDeferred = isDurable(outcome, newMarks);
+        if (!isForceDeferred) {
             active.get().force();
             if (hardState.isEmpty()) {
                 hardState = Optional.of(HardStateFile.create(disk, directory, identity));
             }
             hardState.get().mark(old -> newMarks);
             hardState.get().force();
-            disk.forceDirectory(directory);
-        } else if (snapshots.get().newest() > 0) {
-            // A killed process may have named a snapshot without forcing the name, and a trim will rely on it.
             disk.forceDirectory(directory);
         }
         RecoveryReport report = new RecoveryReport(
@@ -273,7 +272,8 @@ public final class RecoveryActions {
                 List.copyOf(toIndex),
                 List.copyOf(gone),
                 damage,
-                report);
+                report,
+                isForceDeferred);
     }
 
     private DiskFile makeFirst(SegmentHeader header) throws IOException {

@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.logstore;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.logstore.sim.SimulatedDisk.Operation;
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.HardState;
+import io.quorate.raft.log.LogEntry;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@DisplayName("A journal")
+class JournalTest {
+    private final JournaledLogs logs = JournaledLogs.started(new LogStoreConfig(64 << 10, 0, 256));
+
+    private long operationsOf(Runnable steps) {
+        long before = logs.disk.operations();
+        steps.run();
+        return logs.disk.operations() - before;
+    }
+
+    private void elect(int groups) {
+        for (int group = 1; group <= groups; group++) {
+            logs.vote(group);
+            logs.append(group, 1, 1);
+        }
+    }
+
+    @Test
+    @DisplayName("makes the votes and entries of 100 new logs durable with one write and one force, and without files")
+    void oneFlush() {
+        elect(100);
+
+        assertEquals(2, operationsOf(logs::force));
+
+        logs.losePower();
+        logs.assertRecovered();
+        assertEquals(List.of(), logs.disk.list(JournaledLogs.ROOT.resolve("groups")));
+    }
+
+    @Test
+    @DisplayName("lets logs with files close and open without a write or a force")
+    void restart() {
+        elect(20);
+        for (int group = 1; group <= 20; group++) {
+            logs.store(group).settle();
+        }
+
+        assertEquals(2, operationsOf(logs::stop));
+        logs.losePower();
+        assertEquals(0, operationsOf(logs::assertRecovered));
+    }
+
+    @Test
+    @DisplayName("settles busy logs in the background, and carries the few entries of the others")
+    void settling() {
+        elect(2);
+        for (int round = 0; round < 40; round++) {
+            assertTrue(logs.store(1).appendToJournal(logs.next(1, 3, 1_000)));
+            logs.force();
+            logs.runBackground();
+        }
+
+        assertEquals(List.of("1"), logs.disk.list(JournaledLogs.ROOT.resolve("groups")));
+        logs.losePower();
+        logs.assertRecovered();
+    }
+
+    @ParameterizedTest(name = "{0} entries in the segment")
+    @ValueSource(ints = {0, 5})
+    @DisplayName("answers reads and look-ups as the segments do after settling")
+    void reads(int settled) {
+        logs.vote(1);
+        logs.append(1, settled, 100);
+        logs.store(1).settle();
+        logs.append(1, 13 - settled, 100);
+        logs.force();
+        List<Object> young = answersOf(logs.store(1));
+
+        assertTrue(operationsOf(logs.store(1)::settle) > 0);
+
+        assertEquals(answersOf(logs.store(1)), young);
+    }
+
+    private static List<Object> answersOf(LogStore store) {
+        SegmentInfo active = store.segments().get(0);
+        List<Object> answers = new ArrayList<>(
+                List.of(active.lastIndex(), active.nextOffset(), active.bytes(), active.maxTimestampMillis()));
+        for (int at = 1; at < 30; at++) {
+            answers.addAll(List.of(
+                    store.read(at, at + 3, 1 << 20),
+                    store.read(at, 99, 300),
+                    store.read(at, at, 0),
+                    store.entriesOfType(EntryType.NO_OP, at),
+                    store.indexOfOffset(at - 1),
+                    store.indexOfTimestamp(5L * at)));
+        }
+        return answers;
+    }
+
+    @Test
+    @DisplayName("on a full disk refuses entries in the end, but always takes votes and starts")
+    void fullDisk() {
+        elect(3);
+        logs.disk.leaveFree(0);
+        assertThrows(DiskFullException.class, () -> {
+            for (int round = 0; round < 1_000; round++) {
+                logs.force();
+                logs.runBackground();
+                logs.append(1, 1, 2_000);
+            }
+        });
+        logs.keep(1, logs.entries(1).size() - 1);
+
+        for (int round = 0; round < 20; round++) {
+            logs.vote(1);
+            logs.vote(2);
+            logs.force();
+            logs.runBackground();
+        }
+
+        logs.losePower();
+        logs.assertRecovered();
+    }
+
+    @Test
+    @DisplayName("stays off while there is no room for it, and the logs use their own files")
+    void noRoomToStart() {
+        JournaledLogs released = new JournaledLogs(new SimulatedDisk(0), JournaledLogs.SMALL);
+        released.disk.leaveFree(100 << 10);
+
+        assertThrows(DiskFullException.class, released.journal::start);
+
+        released.vote(1);
+        released.append(1, 3, 100);
+        released.force();
+        released.losePower();
+        assertFalse(released.journal.isOn());
+        released.assertRecovered();
+    }
+
+    @Test
+    @DisplayName("fails all logs for good after one failed force, and the next start does not trust the cache")
+    void failedForce() {
+        elect(2);
+        logs.disk.injectOnce(Operation.FORCE, path -> true);
+
+        assertThrows(StorageException.class, logs.store(1)::force);
+        assertThrows(StorageException.class, logs.store(2)::force);
+        assertTrue(logs.journal.failure().isPresent());
+
+        logs.startOn(logs.disk.reopen());
+        assertEquals(HardState.INITIAL, logs.store(2).hardState());
+    }
+
+    @Test
+    @DisplayName("keeps the entries of a log whose segment cannot be forced, and fails only that log")
+    void failedSettling() {
+        elect(2);
+        logs.store(1).settle();
+        logs.append(1, 5, 500);
+        logs.force();
+        logs.disk.injectOnce(Operation.FORCE, JournaledLogs.firstSegment(1)::equals);
+
+        assertThrows(StorageException.class, logs.store(1)::settle);
+        assertThrows(StorageException.class, logs.store(1)::force);
+        logs.store(2).force();
+        logs.journal.renew();
+
+        logs.losePower();
+        logs.assertRecovered();
+    }
+
+    @Test
+    @DisplayName("erases the records of a forgotten log when it is renewed")
+    void erasure() {
+        logs.vote(1);
+        logs.append(1, 30, 1_000);
+        logs.force();
+        logs.losePower();
+        logs.store(1);
+        logs.forget(1);
+        assertTrue(logs.journal.mayHoldDeletedRecords());
+
+        logs.journal.renew();
+
+        for (Path file : JournaledLogs.FILES) {
+            byte[] bytes = logs.disk.contents(file);
+            assertArrayEquals(new byte[bytes.length - 8192], Arrays.copyOfRange(bytes, 8192, bytes.length));
+        }
+    }
+
+    @Test
+    @DisplayName("loses nothing while other threads settle, renew and read")
+    void threads() throws Exception {
+        ExecutorService threads = Executors.newFixedThreadPool(4);
+        List<Future<?>> tasks = new ArrayList<>();
+        logs.settling = threads;
+        logs.losePower();
+        elect(4);
+        Prng random = new Prng(1);
+        try {
+            for (int round = 0; round < Integer.getInteger("journal.rounds", 1_500); round++) {
+                int group = 1 + random.nextInt(4);
+                tasks.add(threads.submit(random.nextInt(30) == 0 ? logs.journal::renew : logs.store(group)::settle));
+                switch (random.nextInt(8)) {
+                    case 0 -> logs.cut(group, logs.entries(group).size());
+                    case 1 -> logs.vote(group);
+                    case 2 -> logs.store(group).append(logs.next(group, 1, 300));
+                    default -> logs.append(group, 1, 300);
+                }
+                logs.append(group, 2, 300);
+                logs.force();
+                List<LogEntry> all = logs.entries(group);
+                int from = Math.max(0, all.size() - 8);
+                assertEquals(all.subList(from, all.size()), logs.store(group).read(from + 1, all.size(), 1 << 20));
+            }
+            for (Future<?> task : tasks) {
+                task.get();
+            }
+        } finally {
+            threads.shutdown();
+        }
+        assertTrue(threads.awaitTermination(1, TimeUnit.MINUTES));
+
+        logs.losePower();
+        logs.assertRecovered();
+    }
+
+    /** {@code -Dfixtures.rewrite=DIR} writes the files anew. A change of them needs a new version. */
+    @Test
+    @DisplayName("is written byte for byte like the stored files of version 3, and reads them")
+    void format() throws IOException {
+        elect(3);
+        logs.append(1, 12, 1_000);
+        logs.force();
+        logs.cut(1, 9);
+        logs.store(2).settle();
+        logs.forget(3);
+        logs.force();
+
+        for (String name : List.of("IDENTITY", "journal/0")) {
+            byte[] written = logs.disk.contents(JournaledLogs.ROOT.resolve(name));
+            if (System.getProperty("fixtures.rewrite") != null) {
+                Files.write(Path.of(System.getProperty("fixtures.rewrite"), name), written);
+                continue;
+            }
+            try (InputStream stored = JournalTest.class.getResourceAsStream("/fixtures/version-3/" + name)) {
+                assertArrayEquals(stored.readAllBytes(), written, name);
+            }
+        }
+        logs.losePower();
+        logs.assertRecovered();
+    }
+}
