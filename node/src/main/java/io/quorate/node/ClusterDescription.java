@@ -20,6 +20,7 @@ import io.quorate.node.security.runtime.AuditQueue;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -67,6 +68,15 @@ final class ClusterDescription {
     }
 
     ClusterView view() {
+        return view(metadata.registry().topics().values(), replicas.views());
+    }
+
+    /** Leaves out the local groups and all other topics. */
+    ClusterView viewOf(String topic) {
+        return view(metadata.registry().topic(topic).stream().toList(), List.of());
+    }
+
+    private ClusterView view(Collection<TopicState> shown, List<ClusterView.GroupView> localGroups) {
         List<ClusterView.NodeView> nodes = new ArrayList<>();
         TreeSet<NodeId> all = new TreeSet<>(settings.peerAddresses().keySet());
         all.addAll(metadata.registry().nodes().keySet());
@@ -84,7 +94,7 @@ final class ClusterDescription {
         }
         List<ClusterView.TopicView> topics = new ArrayList<>();
         List<ClusterView.TopicView> internalTopics = new ArrayList<>();
-        for (TopicState topic : metadata.registry().topics().values()) {
+        for (TopicState topic : shown) {
             (topic.isInternal() ? internalTopics : topics).add(topic(topic));
         }
         return new ClusterView(
@@ -93,7 +103,7 @@ final class ClusterDescription {
                 nodes,
                 withLag(metadata.view()),
                 topics,
-                replicas.views().stream().map(this::withLag).toList(),
+                localGroups.stream().map(this::withLag).toList(),
                 disk.view(),
                 scrubber.view(),
                 settings.maxBatchBytes(),

@@ -260,6 +260,11 @@ final class RequestRouter implements NodeApi {
     }
 
     @Override
+    public ClusterView viewOf(String topic) {
+        return loop.call(() -> description.viewOf(topic));
+    }
+
+    @Override
     public void events(EventQuery query, Consumer<Result<EventPage>> answer) {
         if (loop.halted()) {
             answer.accept(new Result.Refused<>(halted()));

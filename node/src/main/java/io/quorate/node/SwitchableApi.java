@@ -129,6 +129,11 @@ final class SwitchableApi implements NodeApi {
     }
 
     @Override
+    public ClusterView viewOf(String topic) {
+        return current.viewOf(topic);
+    }
+
+    @Override
     public void events(EventQuery query, Consumer<Result<EventPage>> answer) {
         current.events(query, answer);
     }

@@ -113,6 +113,11 @@ public interface NodeApi {
 
     ClusterView view();
 
+    /** Like {@link #view()}, but may leave out the local groups and all other topics. */
+    default ClusterView viewOf(String topic) {
+        return view();
+    }
+
     /** Answers with events from this node's flight recorder. */
     void events(EventQuery query, Consumer<Result<EventPage>> answer);
 

@@ -62,16 +62,18 @@ public record TopicState(String name, int replicationFactor, TopicSettings setti
 
         /** Whether no move is in progress. */
         public boolean isSettled() {
-            return holders.equals(target.stream().sorted().toList());
+            return placement == 0 || holders.equals(target.stream().sorted().toList());
         }
 
         /** Returns the nodes whose replica is being removed. */
         public List<NodeId> leaving() {
-            return holders.stream()
-                    .filter(member -> !target.contains(member))
-                    .map(MemberId::node)
-                    .distinct()
-                    .toList();
+            return isSettled()
+                    ? List.of()
+                    : holders.stream()
+                            .filter(member -> !target.contains(member))
+                            .map(MemberId::node)
+                            .distinct()
+                            .toList();
         }
 
         /** Returns the nodes whose replica is being added. */

@@ -47,7 +47,7 @@ final class LogTrimmer {
     private final DiskSpace space;
     private final int electionTimeoutTicks;
     private final PartitionReplica partition;
-    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
     private Retention retention;
     /** Index of the last trim that this leader proposed; 0 if there is none. */
     private long proposedUpTo;

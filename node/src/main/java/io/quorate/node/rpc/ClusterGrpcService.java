@@ -32,7 +32,9 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
     @Override
     public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> client) {
         NodeApi node = api.get();
-        Runnable answer = () -> Answers.send(client, ViewCodec.toProto(node.view(), version));
+        Runnable answer = () -> Answers.send(
+                client,
+                ViewCodec.toProto(request.hasOnlyTopic() ? node.viewOf(request.getOnlyTopic()) : node.view(), version));
         if (request.getLocal()) {
             answer.run();
         } else {

@@ -18,9 +18,9 @@ public final class TermStarts {
     /** The term at {@link #lastIndex}, which most look-ups ask for. */
     private long lastTerm;
     /** Indexes at which a new term starts, rising. Only the first {@link #size} are used. */
-    private long[] starts = new long[8];
+    private long[] starts = new long[2];
     /** The term that starts at the same place of {@link #starts}. */
-    private long[] terms = new long[8];
+    private long[] terms = new long[2];
 
     private int size;
 

@@ -144,7 +144,10 @@ final class AdminCall<Q, R> implements NodeConnection.Answer<R> {
         node.unary(
                 tasks,
                 ClusterServiceGrpc.getDescribeClusterMethod(),
-                DescribeClusterRequest.newBuilder().setLocal(true).build(),
+                DescribeClusterRequest.newBuilder()
+                        .setLocal(true)
+                        .setOnlyTopic("")
+                        .build(),
                 timeout,
                 new NodeConnection.Answer<DescribeClusterResponse>() {
                     @Override

@@ -171,7 +171,10 @@ final class TopicLookup {
             node.unary(
                     tasks,
                     ClusterServiceGrpc.getDescribeClusterMethod(),
-                    DescribeClusterRequest.newBuilder().setLocal(true).build(),
+                    DescribeClusterRequest.newBuilder()
+                            .setLocal(true)
+                            .setOnlyTopic(topic)
+                            .build(),
                     CALL_TIMEOUT_NANOS,
                     new NodeConnection.Answer<DescribeClusterResponse>() {
                         @Override
