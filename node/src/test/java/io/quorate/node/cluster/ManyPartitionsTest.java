@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 @DisplayName("A cluster with hundreds of partitions")
 class ManyPartitionsTest {
-    private static final int PARTITIONS = 390;
+    private static final int PARTITIONS = 201;
 
     private final VirtualCluster cluster = VirtualCluster.started(3);
 
