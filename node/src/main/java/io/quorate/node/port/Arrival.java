@@ -11,6 +11,8 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.socket.DuplexChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.quorate.node.tls.HandshakeFailure;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +34,9 @@ final class Arrival extends ChannelDuplexHandler {
 
     private enum State {
         SILENT,
+        IN_LINE,
         HANDSHAKE,
+        ADMITTED,
         REFUSED
     }
 
@@ -40,6 +44,10 @@ final class Arrival extends ChannelDuplexHandler {
     private final Channel connection;
     private final HandshakeTurns turns;
     private final Consumer<Attributes> toGrpc;
+
+    /** The bytes that came before the handshake got its first turn. */
+    private final Queue<ByteBuf> early = new ArrayDeque<>();
+
     private State state = State.SILENT;
     private Runnable lastStep = () -> {};
     private int unfinishedSteps;
@@ -59,6 +67,8 @@ final class Arrival extends ChannelDuplexHandler {
         }
         if (state == State.REFUSED) {
             bytes.release();
+        } else if (state == State.IN_LINE) {
+            early.add(bytes);
         } else {
             context.fireChannelRead(bytes);
         }
@@ -74,11 +84,14 @@ final class Arrival extends ChannelDuplexHandler {
 
     private void choose(ChannelHandlerContext context, byte first) {
         if (first == TLS_HANDSHAKE && port.takesTls()) {
-            state = State.HANDSHAKE;
-            SslHandler tls = port.contextFor(connection).newHandler(context.alloc(), this::inTurn);
-            tls.handshakeFuture().addListener(handshake -> finish(tls, handshake.cause()));
-            connection.closeFuture().addListener(closed -> turns.cancel(lastStep));
-            context.pipeline().addAfter(context.name(), null, tls);
+            state = State.IN_LINE;
+            // Even the set-up takes a turn: for a thousand connections at once it would hold the loop for 100 ms.
+            inTurn(() -> context.executor().execute(() -> begin(context)));
+            connection.closeFuture().addListener(closed -> {
+                turns.cancel(lastStep);
+                early.forEach(ByteBuf::release);
+                early.clear();
+            });
         } else if (port.takesPlainText(connection)) {
             enter(Attributes.EMPTY, false);
         } else {
@@ -88,6 +101,20 @@ final class Arrival extends ChannelDuplexHandler {
             context.writeAndFlush(Unpooled.wrappedBuffer(TLS_ALERT))
                     .addListener(sent -> ((DuplexChannel) connection).shutdownOutput());
         }
+    }
+
+    private void begin(ChannelHandlerContext context) {
+        if (!connection.isOpen()) {
+            return;
+        }
+        state = State.HANDSHAKE;
+        SslHandler tls = port.contextFor(connection).newHandler(context.alloc(), this::inTurn);
+        tls.handshakeFuture().addListener(handshake -> finish(tls, handshake.cause()));
+        context.pipeline().addAfter(context.name(), null, tls);
+        while (!early.isEmpty()) {
+            context.fireChannelRead(early.remove());
+        }
+        context.fireChannelReadComplete();
     }
 
     private void inTurn(Runnable step) {
@@ -100,7 +127,8 @@ final class Arrival extends ChannelDuplexHandler {
                 connection.config().setAutoRead(unfinishedSteps == 0);
             });
         };
-        turns.add(lastStep);
+        // A client that renegotiates again and again must not keep new ones waiting.
+        turns.add(lastStep, state != State.HANDSHAKE);
     }
 
     private void finish(SslHandler tls, @Nullable Throwable failure) {
@@ -124,6 +152,7 @@ final class Arrival extends ChannelDuplexHandler {
 
     private void enter(Attributes attributes, boolean encrypted) {
         if (port.admit(connection, encrypted)) {
+            state = State.ADMITTED;
             toGrpc.accept(attributes);
             connection.pipeline().remove(this);
         } else {

@@ -3,24 +3,32 @@ package io.quorate.node.port;
 
 import io.quorate.node.seam.EventLoop;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 
 /**
- * Runs the steps of TLS handshakes on a worker, one at a time.
+ * Runs the steps of TLS handshakes on a worker, in small rounds.
  *
  * <p>The worker checks certificates. But BoringSSL exchanges keys and signs on the event loop, when a step has ended.
- * So the next step starts from a timer, which lets the loop serve its sockets first. A burst of handshakes then delays
- * a heartbeat by one signature, however many connections wait. Event loop only.
+ * So the next round starts from a timer, which lets the loop serve its sockets first. A burst of handshakes then delays
+ * a heartbeat by a few signatures, however many connections wait. Event loop only.
  */
 final class HandshakeTurns {
     private static final long PAUSE_NANOS = 100_000;
 
+    /** A round takes a turn of the loop at least, so a busy node would admit few clients with single steps. */
+    private static final int STEPS_PER_ROUND = 8;
+
     private final EventLoop loop;
     private final Executor worker;
 
-    /** A connection has one step at a time, so the port's limits bound this queue. */
-    private final Set<Runnable> waiting = new LinkedHashSet<>();
+    /** A connection has one step at a time, so the port's limits bound the queues. */
+    private final Set<Runnable> firstSteps = new LinkedHashSet<>();
+
+    /** These go first. Otherwise a large burst would advance evenly, and run out of time as a whole. */
+    private final Set<Runnable> laterSteps = new LinkedHashSet<>();
 
     private boolean busy;
 
@@ -29,8 +37,8 @@ final class HandshakeTurns {
         this.worker = worker;
     }
 
-    void add(Runnable step) {
-        waiting.add(step);
+    void add(Runnable step, boolean first) {
+        (first ? firstSteps : laterSteps).add(step);
         if (!busy) {
             next();
         }
@@ -38,17 +46,20 @@ final class HandshakeTurns {
 
     /** Drops the step, unless it has started. */
     void cancel(Runnable step) {
-        waiting.remove(step);
+        firstSteps.remove(step);
+        laterSteps.remove(step);
     }
 
     private void next() {
-        busy = !waiting.isEmpty();
+        List<Runnable> round = Stream.concat(laterSteps.stream(), firstSteps.stream())
+                .limit(STEPS_PER_ROUND)
+                .toList();
+        round.forEach(this::cancel);
+        busy = !round.isEmpty();
         if (busy) {
-            Runnable step = waiting.iterator().next();
-            waiting.remove(step);
             worker.execute(() -> {
                 try {
-                    step.run();
+                    round.forEach(Runnable::run);
                 } finally {
                     loop.execute(() -> loop.schedule(PAUSE_NANOS, this::next));
                 }

@@ -8,9 +8,10 @@ import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.shaded.io.grpc.netty.ProtocolNegotiationEvent;
+import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
-import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
 
 /**
@@ -34,7 +35,13 @@ final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator 
 
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
-        return new ChannelInboundHandlerAdapter() {
+        return new ChannelDuplexHandler() {
+            /** Skips TLS, which would wait for seconds in an unfinished handshake, and log a warning for each. */
+            @Override
+            public void close(ChannelHandlerContext context, ChannelPromise closed) {
+                context.pipeline().firstContext().close(closed);
+            }
+
             @Override
             public void userEventTriggered(ChannelHandlerContext context, Object event) {
                 if (event instanceof ProtocolNegotiationEvent start) {

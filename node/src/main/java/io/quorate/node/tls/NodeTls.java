@@ -77,7 +77,7 @@ public final class NodeTls {
     public void refresh(Instant now) {
         refreshed = now;
         files.ifPresent(followed -> {
-            followed.refresh(now);
+            followed.refresh();
             connections.check(followed.material(), now);
         });
     }

@@ -7,8 +7,6 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.wire.tls.Pem;
 import io.quorate.wire.tls.TlsFileException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -19,11 +17,6 @@ import org.slf4j.LoggerFactory;
 final class TlsFiles {
     private static final Logger LOG = LoggerFactory.getLogger(TlsFiles.class);
 
-    /** The node warns in the last tenth of a certificate's life. */
-    private static final int LAST_PART = 10;
-
-    private static final Duration WARNING_INTERVAL = Duration.ofDays(1);
-
     private final TlsConfig config;
     private final Supplier<TlsMaterial> load;
     private volatile TlsMaterial material;
@@ -33,7 +26,6 @@ final class TlsFiles {
     private List<ByteBuffer> loaded;
 
     private String lastFailure = "";
-    private Instant nextWarning = Instant.MIN;
 
     /** @throws TlsFileException if the files are unusable */
     TlsFiles(TlsConfig config, String cluster, NodeId self, SslProvider provider) {
@@ -53,14 +45,13 @@ final class TlsFiles {
     }
 
     /** Reads the files, and uses them if they have changed. */
-    void refresh(Instant now) {
+    void refresh() {
         String failure = "";
         try {
             List<ByteBuffer> present = contents();
             if (!present.equals(loaded)) {
                 material = load.get();
                 loaded = present;
-                nextWarning = Instant.MIN;
                 LOG.info("read the changed TLS files; {} is valid until {}", config.certFile(), material.expires());
             }
             problem = "";
@@ -69,7 +60,6 @@ final class TlsFiles {
             report(failure);
         }
         lastFailure = failure;
-        warnOfExpiry(now);
     }
 
     /** A single failure is normal, because a key and its certificate are replaced one after the other. */
@@ -77,18 +67,6 @@ final class TlsFiles {
         if (!lastFailure.isEmpty() && !failure.equals(problem)) {
             problem = failure;
             LOG.warn("the earlier TLS files stay in use: {}", failure);
-        }
-    }
-
-    private void warnOfExpiry(Instant now) {
-        Instant end = material.expires();
-        Duration life = Duration.between(material.certificate().getNotBefore().toInstant(), end);
-        if (now.isAfter(end.minus(life.dividedBy(LAST_PART))) && now.isAfter(nextWarning)) {
-            nextWarning = now.plus(WARNING_INTERVAL);
-            LOG.warn(
-                    "{} is valid only until {}, and new connections fail after that; replace it",
-                    config.certFile(),
-                    end);
         }
     }
 

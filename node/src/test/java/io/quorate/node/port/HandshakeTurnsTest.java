@@ -7,27 +7,30 @@ import io.quorate.node.testing.TimedLoop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 @DisplayName("The steps of handshakes")
 class HandshakeTurnsTest {
     @Test
-    @DisplayName("run one in a turn of the loop, and not for closed connections")
-    void onePerTurn() {
+    @DisplayName("run eight in a round, begun handshakes first, and not for closed connections")
+    void rounds() {
         TimedLoop loop = new TimedLoop();
         HandshakeTurns turns = new HandshakeTurns(loop, Runnable::run);
         List<Integer> ran = new ArrayList<>();
-        Runnable closed = () -> ran.add(2);
+        Runnable closed = () -> ran.add(-1);
 
-        turns.add(() -> ran.add(1));
-        turns.add(closed);
-        turns.add(() -> ran.add(3));
+        IntStream.range(0, 20).forEach(step -> turns.add(() -> ran.add(step), true));
+        turns.add(closed, false);
+        turns.add(() -> ran.add(99), false);
         turns.cancel(closed);
 
         loop.runAll();
-        assertEquals(List.of(1), ran);
+        assertEquals(List.of(0), ran);
+        loop.pass(Duration.ofNanos(100_000));
+        assertEquals(List.of(0, 99, 1, 2, 3, 4, 5, 6, 7), ran);
         loop.pass(Duration.ofMillis(1));
-        assertEquals(List.of(1, 3), ran);
+        assertEquals(21, ran.size());
     }
 }

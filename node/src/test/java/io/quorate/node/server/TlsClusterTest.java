@@ -146,9 +146,7 @@ class TlsClusterTest {
     @Order(5)
     @DisplayName("takes over new certificates and a burst of handshakes without an election or a failed append")
     void undisturbed() {
-        // A new topic starts with its preferred leader, so no hand-over is due.
-        cluster.createTopic("steady", 1);
-        TestLog steady = new TestLog(cluster, "steady");
+        TestLog steady = withPreferredLeader();
         long generation = steady.append("first").getGeneration();
         Runnable append = () -> assertEquals(
                 generation, steady.stub().append(steady.plain("x")).getResult().getGeneration());
@@ -167,7 +165,7 @@ class TlsClusterTest {
             return NODES.stream().allMatch(node -> security(node).getCertificateExpiresMs() == end.toEpochMilli());
         });
 
-        int port = cluster.server(cluster.leaderOf("steady", 0)).clientPort();
+        int port = cluster.server(cluster.leaderOf(steady.topic(), 0)).clientPort();
         List<ManagedChannel> waiting = new ArrayList<>(
                 Stream.generate(() -> certificates.connect(port)).limit(BURST).toList());
         Await.until("all handshakes", () -> {
@@ -175,6 +173,17 @@ class TlsClusterTest {
             append.run();
             return waiting.isEmpty();
         });
+    }
+
+    /** Any other leader would hand over after some seconds. */
+    private TestLog withPreferredLeader() {
+        for (int attempt = 0; attempt < 20; attempt++) {
+            String topic = "steady-" + attempt;
+            if (cluster.createTopic(topic, 1).getPartitions(0).getReplicas(0) == cluster.leaderOf(topic, 0)) {
+                return new TestLog(cluster, topic);
+            }
+        }
+        throw new AssertionError("no topic starts with its preferred leader");
     }
 
     private NodeSecurity security(int node) {

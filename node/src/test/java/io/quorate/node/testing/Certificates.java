@@ -65,6 +65,8 @@ public final class Certificates implements AutoCloseable {
 
     private ManagedChannel open(int port, ChannelCredentials credentials) {
         ManagedChannel channel = NettyChannelBuilder.forAddress(new InetSocketAddress("127.0.0.1", port), credentials)
+                // gRPC would start a thread for each handshake of a burst, and take the processors from the nodes.
+                .offloadExecutor(Runnable::run)
                 .build();
         channels.add(channel);
         return channel;

@@ -15,6 +15,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import io.quorate.node.config.TlsConfig;
@@ -31,6 +32,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,7 +43,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
@@ -223,17 +227,21 @@ class SecuredPortTest {
     @MethodSource("providers")
     @DisplayName("leaves handshakes to its worker, and serves others meanwhile")
     void offTheLoop(SslProvider provider) throws IOException {
-        CompletableFuture<Void> asked = new CompletableFuture<>();
+        AtomicInteger steps = new AtomicInteger();
         CompletableFuture<Void> free = new CompletableFuture<>();
         Executor held = step -> {
-            asked.complete(null);
-            free.thenRunAsync(step, server.worker);
+            // The first step only sets the handshake up.
+            if (steps.incrementAndGet() == 1) {
+                server.worker.execute(step);
+            } else {
+                free.thenRunAsync(step, server.worker);
+            }
         };
         number = server.open(Port.forClients(node(1, TlsMode.ACCEPT, provider), server.loop, held, 100));
         ManagedChannel waiting = certificates.connect(number);
 
         waiting.getState(true);
-        Await.until("a step for the worker", asked::isDone);
+        Await.until("a step for the worker", () -> steps.get() == 2);
 
         assertEquals(Status.OK, ask(certificates.connectPlain(number)));
         assertEquals(ConnectivityState.CONNECTING, waiting.getState(false));
@@ -251,6 +259,35 @@ class SecuredPortTest {
         tls.refresh(tls.material().orElseThrow().expires().plusSeconds(1));
 
         assertThrows(IOException.class, () -> handshake(protocol));
+    }
+
+    @Test
+    @DisplayName("closes a connection at once while a step of its handshake waits")
+    void closesDuringHandshake() throws IOException {
+        AtomicInteger steps = new AtomicInteger();
+        Executor firstOnly = step -> {
+            if (steps.incrementAndGet() == 1) {
+                server.worker.execute(step);
+            }
+        };
+        number = server.open(Port.forClients(node(1, TlsMode.REQUIRE), server.loop, firstOnly, 100));
+        try (Socket socket = new Socket("127.0.0.1", number)) {
+            SSLEngine client = node(2, TlsMode.REQUIRE)
+                    .material()
+                    .orElseThrow()
+                    .jdkContext()
+                    .createSSLEngine();
+            client.setUseClientMode(true);
+            ByteBuffer hello = ByteBuffer.allocate(client.getSession().getPacketBufferSize());
+            client.wrap(ByteBuffer.allocate(0), hello);
+            socket.getOutputStream().write(hello.array(), 0, hello.position());
+            Await.until("a step that waits", () -> steps.get() == 2);
+            Channel accepted = server.loop
+                    .accepted(socket.getRemoteSocketAddress(), socket.getLocalSocketAddress())
+                    .orElseThrow();
+
+            assertTrue(server.onLoop(() -> accepted.close().isDone()));
+        }
     }
 
     /** Connects with the JDK, which remembers sessions. */
