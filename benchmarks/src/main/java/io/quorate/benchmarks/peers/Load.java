@@ -18,6 +18,7 @@ final class Load {
     private final Contender.Writer writer;
     private final List<byte[]> cycle;
     private int next;
+    private long appended;
     private volatile @Nullable Exception failure;
 
     /** Repeats one record of 1 KiB. */
@@ -84,7 +85,13 @@ final class Load {
         return latencies;
     }
 
+    /** Counts the records of all measurements so far. */
+    long appended() {
+        return appended;
+    }
+
     private void append(Runnable onAnswer) {
+        appended++;
         byte[] record = cycle.get(next);
         next = (next + 1) % cycle.size();
         writer.append(record, failed -> {

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -35,9 +36,11 @@ public final class PartitionComparison {
 
     private final Map<String, Contender> contenders;
     private final Duration turn;
+    private final List<Trial> clusters;
     private int topics;
 
-    private PartitionComparison(Map<String, Contender> contenders, Duration turn) {
+    private PartitionComparison(Map<String, Contender> contenders, List<Trial> clusters, Duration turn) {
+        this.clusters = clusters;
         this.contenders = contenders;
         this.turn = turn;
     }
@@ -57,7 +60,8 @@ public final class PartitionComparison {
                 clusters.add(cluster);
                 cluster.start(contender);
             }
-            new PartitionComparison(contenders, Duration.ofMillis(Long.parseLong(arguments[3]))).run(workloads, rounds);
+            new PartitionComparison(contenders, clusters, Duration.ofMillis(Long.parseLong(arguments[3])))
+                    .run(workloads, rounds);
         } finally {
             for (Trial cluster : clusters) {
                 cluster.close();
@@ -85,7 +89,10 @@ public final class PartitionComparison {
         List<Series> all = new ArrayList<>();
         for (Map.Entry<String, Contender> contender : contenders.entrySet()) {
             Series series = new Series(
-                    contender.getKey(), workload, contender.getValue().connect(topic, workload.partitions()));
+                    contender.getKey(),
+                    clusters.get(all.size()),
+                    workload,
+                    contender.getValue().connect(topic, workload.partitions()));
             all.add(series);
             series.warmUp();
         }
@@ -124,7 +131,10 @@ public final class PartitionComparison {
                 .map(figure -> logs.stream()
                         .map(rounds -> rounds.isEmpty()
                                 ? "failed"
-                                : Comparison.cell(rounds, round -> round.getOrDefault(figure, Double.NaN), format))
+                                : Comparison.cell(
+                                        rounds,
+                                        round -> round.getOrDefault(figure, Double.NaN),
+                                        figure.startsWith("CPU") ? "%,.1f" : format))
                         .collect(Collectors.joining(" | ", "| " + workload.cells() + " | " + figure + " | ", " |")))
                 .toList();
     }
@@ -132,14 +142,16 @@ public final class PartitionComparison {
     /** The turns of one log under one workload. */
     private final class Series {
         private final String name;
+        private final Trial cluster;
         private final Workload workload;
         private final Contender.Client client;
         private final Load load;
         private final List<Map<String, Double>> rounds = new ArrayList<>();
         private boolean failed;
 
-        private Series(String name, Workload workload, Contender.Client client) {
+        private Series(String name, Trial cluster, Workload workload, Contender.Client client) {
             this.name = name;
+            this.cluster = cluster;
             this.workload = workload;
             this.client = client;
             this.load = new Load(client);
@@ -153,7 +165,11 @@ public final class PartitionComparison {
 
         private void takeTurn() throws InterruptedException {
             run(turn.dividedBy(4));
-            Map<String, Double> figures = run(turn);
+            double cpuBefore = CodecTrial.cpuSeconds(cluster.processes());
+            long recordsBefore = load.appended();
+            Map<String, Double> figures = new TreeMap<>(run(turn));
+            double cpuMicros = 1e6 * (CodecTrial.cpuSeconds(cluster.processes()) - cpuBefore);
+            figures.put("CPU of the nodes, microseconds per record", cpuMicros / (load.appended() - recordsBefore));
             if (!failed) {
                 rounds.add(figures);
                 System.err.println(workload.cells() + " | " + name + ": " + figures);

@@ -33,7 +33,11 @@ record QuorateContender(Path launcher, int basePort) implements Contender {
 
     @Override
     public Client connect(String topic, int partitions) {
-        QuorateClient client = QuorateClient.connect(clientConfig());
+        return connect(clientConfig(), topic, partitions);
+    }
+
+    static Client connect(ClientConfig config, String topic, int partitions) {
+        QuorateClient client = QuorateClient.connect(config);
         client.admin().createTopic(topic, partitions, NODES);
         return new Connected(
                 client,
