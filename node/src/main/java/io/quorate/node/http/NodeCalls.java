@@ -9,6 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.http.json.BadInputException;
+import io.quorate.node.login.Authenticator;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.ReadRequest;
@@ -29,9 +30,9 @@ final class NodeCalls {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final long FIRST_PAUSE_MILLIS = 20;
     private static final int MAX_DOUBLINGS = 4;
-    private static final int MAX_CREDENTIAL_CHARS = 4 << 10;
-    private static final Metadata.Key<String> AUTHORIZATION =
-            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** Enough for the longest password. With the names of a certificate it still fits into the headers of gRPC. */
+    private static final int MAX_CREDENTIAL_CHARS = 2_000;
 
     private final Backend node;
     private final Exchange exchange;
@@ -144,7 +145,7 @@ final class NodeCalls {
                         "must have at most " + MAX_CREDENTIAL_CHARS
                                 + " printable ASCII characters; send Bearer with a token, or Basic with base64");
             }
-            headers.put(AUTHORIZATION, credentials);
+            headers.put(Authenticator.AUTHORIZATION, credentials);
         });
         Request request = exchange.request();
         node.vouch(headers, request.getConnectionMetaData().getRemoteSocketAddress(), Port.sessionOf(request));

@@ -19,7 +19,7 @@ final class MeteredUser implements Tenant {
 
     private final String name;
     private final Supplier<Quota> quota;
-    private final FairShare unanswered;
+    private final UserShares unanswered;
     private final TokenBucket writes;
     private final TokenBucket reads;
     private final TokenBucket requests;
@@ -27,7 +27,7 @@ final class MeteredUser implements Tenant {
     /** The remote ends of the user's connections, each with its number of open calls. */
     private final Map<String, Integer> connections = new LinkedHashMap<>();
 
-    MeteredUser(String name, Supplier<Quota> quota, FairShare unanswered, EventLoop loop) {
+    MeteredUser(String name, Supplier<Quota> quota, UserShares unanswered, EventLoop loop) {
         this.name = name;
         this.quota = quota;
         this.unanswered = unanswered;

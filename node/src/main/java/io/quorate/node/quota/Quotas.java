@@ -49,9 +49,9 @@ public final class Quotas implements ServerInterceptor {
     private final Supplier<Optional<Sender>> sender;
     private final Function<String, Quota> quotaOf;
     private final ClientSlices slices;
-    private final FairShare unanswered;
-    private final FairShare streams =
-            new FairShare(GrpcServers.MAX_OPEN_STREAMS, "open sessions and reads", STREAM_RETRY_MILLIS);
+    private final UserShares unanswered;
+    private final UserShares streams =
+            new UserShares(GrpcServers.MAX_OPEN_STREAMS, "open sessions and reads", STREAM_RETRY_MILLIS);
     private final Map<String, MeteredUser> users = new LinkedHashMap<>();
 
     /** @param sender names the sender of the call that is starting; empty without a login */
@@ -61,7 +61,7 @@ public final class Quotas implements ServerInterceptor {
         this.sender = sender;
         this.quotaOf = quotaOf;
         this.slices = new ClientSlices(loop);
-        this.unanswered = new FairShare(maxInflightBytes, "bytes of unanswered appends", APPEND_RETRY_MILLIS);
+        this.unanswered = new UserShares(maxInflightBytes, "bytes of unanswered appends", APPEND_RETRY_MILLIS);
     }
 
     @Override

@@ -3,7 +3,7 @@
  * How much of a node may one user take?
  *
  * <p>Start with {@link io.quorate.node.quota.Quotas}, which gives each call its {@link io.quorate.node.quota.Tenant}.
- * {@code MeteredUser} keeps a {@code TokenBucket} for each rate of a quota. {@link io.quorate.node.quota.FairShare} divides the
+ * {@code MeteredUser} keeps a {@code TokenBucket} for each rate of a quota. {@link io.quorate.node.quota.UserShares} divides the
  * node's own limits among users, and {@code ClientSlices} divides its time. Everything runs on the event loop.
  */
 @NullMarked

@@ -193,6 +193,22 @@ class HttpsTest {
         }
     }
 
+    @Test
+    @DisplayName("send a batch that is larger than the quota, and refuse the next read")
+    void reader() throws Exception {
+        Visitor dan = newUser("dan", "all");
+        admin.post("/v1/quotas", "{'principal': 'dan', 'readBytesPerSecond': 100}");
+        String appended = dan.post(PARTITION + "/records", RECORD.replace("hello", "x".repeat(100_000)));
+        String last = PARTITION + "/records?offset="
+                + JsonParser.parseString(appended)
+                        .getAsJsonObject()
+                        .get("baseOffset")
+                        .getAsString();
+
+        assertTrue(dan.get(last).body().length() > 100_000);
+        assertTrue(dan.get(last).body().contains("read_bytes_per_second"));
+    }
+
     /** A stream has a sign of life every two seconds, so the count of lines limits the wait. */
     private static void skipTo(Iterator<String> lines, String text) {
         assertTrue(Stream.generate(lines::next).limit(60).anyMatch(line -> line.contains(text)), text);

@@ -4,8 +4,8 @@ package io.quorate.node.rpc.log;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.quota.FairShare;
 import io.quorate.node.quota.Tenant;
+import io.quorate.node.quota.UserShares;
 import io.quorate.node.rpc.ErrorMapping;
 import io.quorate.node.rpc.GrpcServers;
 import java.util.LinkedHashSet;
@@ -29,7 +29,7 @@ final class OpenStreams {
     }
 
     private final Set<Call> calls = new LinkedHashSet<>();
-    private final FairShare laneShares = new FairShare(MAX_LANES, "open lanes", RETRY_MILLIS);
+    private final UserShares laneShares = new UserShares(MAX_LANES, "open lanes", RETRY_MILLIS);
     private int lanes;
 
     /** Counts the call, or refuses it and returns false. */

@@ -11,7 +11,7 @@ import java.util.Optional;
  * Keeps users from taking all of one limit of the node. A user may hold three times as much as remains free. So one greedy user
  * leaves a quarter, two leave at least a sixteenth, and no list of active users is needed.
  */
-public final class FairShare {
+public final class UserShares {
     private static final int HELD_PER_FREE = 3;
 
     private final long limit;
@@ -21,7 +21,7 @@ public final class FairShare {
     private long used;
 
     /** @param unit names the resource in a refusal */
-    public FairShare(long limit, String unit, long retryMillis) {
+    public UserShares(long limit, String unit, long retryMillis) {
         this.limit = limit;
         this.unit = unit;
         this.retryMillis = retryMillis;
