@@ -32,11 +32,16 @@ var noAnswer = map[codes.Code]bool{
 }
 
 func connect(addresses []string) (*cluster, error) {
+	options, err := security()
+	if err != nil {
+		return nil, err
+	}
+	options = append(options, grpc.WithBackoffMaxDelay(time.Second),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(32<<20)))
 	c := &cluster{}
 	for _, address := range addresses {
 		// Debian's gRPC has no NewClient yet. These calls work in every version 1.x.
-		node, err := grpc.Dial(address, grpc.WithInsecure(), grpc.WithBackoffMaxDelay(time.Second),
-			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(32<<20)))
+		node, err := grpc.Dial(address, options...)
 		if err != nil {
 			return nil, err
 		}

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -16,12 +17,22 @@ const CHANNEL = { 'grpc.max_reconnect_backoff_ms': 1000, 'grpc.max_receive_messa
 // gRPC reports a broken connection or a silent node with one of these codes.
 const NO_ANSWER = ['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'CANCELLED', 'INTERNAL', 'UNKNOWN'];
 
+/** Either variable switches TLS on, so a token never travels in plain text. */
+function credentialsOf({ QUORATE_CA_FILE: caFile, QUORATE_TOKEN: token }) {
+  if (!caFile && !token) return grpc.credentials.createInsecure();
+  const login = new grpc.Metadata();
+  if (token) login.set('authorization', `Bearer ${token.trim()}`);
+  const tls = grpc.credentials.createSsl(caFile ? readFileSync(caFile) : null);
+  return tls.compose(grpc.credentials.createFromMetadataGenerator((_, done) => done(null, login)));
+}
+
 /** Talks to one node until that node fails, and then to the next. Any node finds the leader. */
 export class Cluster {
   constructor(addresses) {
+    const credentials = credentialsOf(process.env);
     this.nodes = addresses.map((address) => ({
-      log: new LogService(address, grpc.credentials.createInsecure(), CHANNEL),
-      topics: new TopicService(address, grpc.credentials.createInsecure(), CHANNEL),
+      log: new LogService(address, credentials, CHANNEL),
+      topics: new TopicService(address, credentials, CHANNEL),
     }));
   }
 

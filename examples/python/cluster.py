@@ -2,6 +2,8 @@
 """Talks to one node until that node fails, and then to the next. Any node finds the leader."""
 import asyncio
 import collections
+import os
+import pathlib
 import sys
 import time
 
@@ -17,9 +19,20 @@ NO_ANSWER = {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "INTERNAL", "UNKNO
 Node = collections.namedtuple("Node", "log topics")
 
 
+def connect(address):
+    """Either variable switches TLS on, so a token never travels in plain text."""
+    ca_file, token = os.environ.get("QUORATE_CA_FILE"), os.environ.get("QUORATE_TOKEN")
+    if not ca_file and not token:
+        return grpc.aio.insecure_channel(address, CHANNEL)
+    tls = grpc.ssl_channel_credentials(pathlib.Path(ca_file).read_bytes() if ca_file else None)
+    if token:
+        tls = grpc.composite_channel_credentials(tls, grpc.access_token_call_credentials(token.strip()))
+    return grpc.aio.secure_channel(address, tls, CHANNEL)
+
+
 class Cluster:
     def __init__(self, addresses):
-        channels = [grpc.aio.insecure_channel(address, CHANNEL) for address in addresses]
+        channels = [connect(address) for address in addresses]
         self.nodes = collections.deque(Node(LogServiceStub(each), TopicServiceStub(each)) for each in channels)
 
     async def call(self, method_of, request):

@@ -12,6 +12,13 @@ fail() {
     exit 1
 }
 
+[[ -z ${QUORATE_TOKEN:-} || $1, =~ ^(https://[^,]+,)+$ ]] || fail 'a token needs addresses that begin with https://'
+
+# Runs curl. The token reaches it through a pipe, because every user of this machine can see arguments.
+request() {
+    curl ${QUORATE_CA_FILE:+--cacert "$QUORATE_CA_FILE"} -H @<(printf 'Authorization:%s' "${QUORATE_TOKEN:+ Bearer $QUORATE_TOKEN}") "$@"
+}
+
 # Waits and turns to the next node. Ends the script if the refusal $1 says that another attempt cannot help.
 recover() {
     local seconds
@@ -25,7 +32,7 @@ recover() {
 # Gets the path $1, or posts the JSON $2 to it, until there is an $answer: for a minute at most.
 call() {
     local give_up=$((SECONDS + 60))
-    until answer=$(curl -s --fail-with-body --max-time 10 ${2:+--json @-} "${nodes[0]}$1" <<<"${2:-}"); do
+    until answer=$(request -s --fail-with-body --max-time 10 ${2:+--json @-} "${nodes[0]}$1" <<<"${2:-}"); do
         ((SECONDS < give_up)) || fail "giving up after a minute $answer"
         recover "$answer"
     done

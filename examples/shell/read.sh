@@ -7,7 +7,7 @@ position=${3:-}
 
 # Prints server-sent events until the node fails or falls silent. A node sends a sign of life every two seconds.
 events() {
-    curl -sN --connect-timeout 6 --speed-time 6 --speed-limit 1 -H "Last-Event-ID: $position" "${nodes[0]}$topic/partitions/0/follow"
+    request -sN --connect-timeout 6 --speed-time 6 --speed-limit 1 -H "Last-Event-ID: $position" "${nodes[0]}$topic/partitions/0/follow"
 }
 
 while true; do

@@ -8,6 +8,7 @@ import io.quorate.testkit.TestNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /** The languages of the examples: which tools each needs, and how its programs are built and started. */
@@ -61,12 +62,17 @@ enum Language {
 
     /** Starts the program {@code write} or {@code read}, which tries the nodes in this order. */
     Program start(String program, List<TestNode> nodes, String... arguments) throws IOException {
+        return start(program, nodes, Map.of(), arguments);
+    }
+
+    Program start(String program, List<TestNode> nodes, Map<String, String> environment, String... arguments)
+            throws IOException {
         List<String> words =
                 new ArrayList<>(List.of(command.replace("%s", program).split(" ")));
         words.add(nodes.stream()
                 .map(node -> this == SHELL ? node.httpUri().toString() : node.address())
                 .collect(Collectors.joining(",")));
         words.addAll(List.of(arguments));
-        return new Program(words);
+        return new Program(words, environment);
     }
 }

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -24,10 +25,16 @@ final class Program implements AutoCloseable {
     private final BlockingQueue<Optional<String>> lines = new LinkedBlockingQueue<>();
 
     Program(List<String> command) throws IOException {
+        this(command, Map.of());
+    }
+
+    Program(List<String> command, Map<String, String> environment) throws IOException {
         errors = Files.createTempFile("quorate-example-", ".err");
         ProcessBuilder builder = new ProcessBuilder(command).redirectError(errors.toFile());
         // The nodes are on this machine, but curl and gRPC would ask a configured proxy for them.
         builder.environment().put("no_proxy", "127.0.0.1");
+        builder.environment().keySet().removeIf(name -> name.startsWith("QUORATE_"));
+        builder.environment().putAll(environment);
         process = builder.start();
         Thread collector = new Thread(this::collect, "output of " + command);
         collector.setDaemon(true);

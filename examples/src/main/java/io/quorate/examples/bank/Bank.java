@@ -3,6 +3,7 @@ package io.quorate.examples.bank;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.ConsumerConfig;
@@ -30,7 +31,8 @@ public final class Bank {
             System.err.println("usage: Bank HOST:PORT,...");
             System.exit(1);
         }
-        try (QuorateClient client = QuorateClient.connect(arguments[0])) {
+        ClientConfig config = ClientConfig.of(arguments[0]).withSecurityFrom(System.getenv());
+        try (QuorateClient client = QuorateClient.connect(config)) {
             run(client, "bank-" + System.currentTimeMillis(), System.out);
         }
     }
