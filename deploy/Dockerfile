@@ -14,7 +14,8 @@ COPY cli/target/quorate /opt/quorate
 RUN rm -f /opt/quorate/lib/*.jsa* \
  && QUORATE_CDS=create /opt/quorate/bin/quorate training \
  && mkdir -p /var/lib/quorate \
- && chown 7400:7400 /var/lib/quorate
+ && chown 7400:7400 /var/lib/quorate \
+ && chmod 700 /var/lib/quorate
 
 ENV PATH=/opt/quorate/bin:$PATH \
     QUORATE_DATA_DIR=/var/lib/quorate
@@ -25,7 +26,8 @@ VOLUME /var/lib/quorate
 EXPOSE 7400 7500 7600
 STOPSIGNAL SIGTERM
 
-# Asks this node alone, at the port of QUORATE_CLIENT_LISTEN, else 7400. Each probe is a JVM: not too often.
+# Asks this node alone, at the port of QUORATE_CLIENT_LISTEN, else 7400. It follows QUORATE_TLS_MODE.
+# Each probe is a JVM: not too often.
 HEALTHCHECK --interval=10s --timeout=10s --start-period=20s --retries=5 CMD ["quorate", "health"]
 
 # Exec form, and the launcher execs java: SIGTERM reaches the node, which ends its work before it goes.

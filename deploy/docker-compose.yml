@@ -2,7 +2,8 @@
 # Clients of the host use quorate://127.0.0.1:7400,127.0.0.1:7401,127.0.0.1:7402: every node listens on the port that it
 # advertises, so its address means the same inside and outside. Peers reach each other by service name.
 # HTTP, health and metrics are at 127.0.0.1:7600, 7601 and 7602.
-# Nothing here is encrypted or authenticated yet, which is why ports are published on the loopback interface only.
+# Nothing here is encrypted or authenticated, so ports are published on the loopback interface only.
+# docker-compose.secure.yml has TLS and logins.
 
 x-node: &node
   image: quorate:local

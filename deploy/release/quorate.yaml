@@ -20,7 +20,7 @@ node:
   id: 1
 
 client:
-  # Where programs reach this node. There is no encryption and no authentication: let nobody else reach it.
+  # Where programs reach this node. Without the sections tls and auth below, let nobody else reach it.
   listen: 127.0.0.1:7400
   # For programs on other machines:
   # listen: 0.0.0.0:7400
@@ -29,6 +29,17 @@ client:
 data:
   # An empty directory of this node alone, on a local disk. The systemd unit sets it to /var/lib/quorate.
   dir: quorate-data
+
+# Encryption on all ports. `quorate cert` makes the files.
+# tls:
+#   mode: require
+#   cert_file: /etc/quorate/node-1.crt
+#   key_file: /etc/quorate/node-1.key
+#   ca_file: /etc/quorate/ca.crt
+
+# One line, name:password. A cluster that is founded with this administrator is closed to everybody else.
+# auth:
+#   admin_file: /etc/quorate/admin
 
 # For curl and browsers, with /health and /metrics. This port allows all that the client port allows.
 # http:

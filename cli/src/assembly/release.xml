@@ -38,6 +38,11 @@
   </fileSets>
   <files>
     <file>
+      <source>${project.basedir}/../deploy/secure</source>
+      <outputDirectory>deploy</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
+    <file>
       <source>${project.basedir}/../LICENSE</source>
       <fileMode>0644</fileMode>
     </file>

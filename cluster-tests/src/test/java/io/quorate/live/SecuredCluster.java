@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.live;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.client.Admin;
+import io.quorate.client.ClientConfig;
+import io.quorate.client.Credentials;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.Tls;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/**
+ * The cluster of deploy/secure and docker-compose.secure.yml, in a copy of the source tree whose ports are free ones. With {@code
+ * QUORATE_REQUIRE_DOCKER=1}, compose starts it. Otherwise the nodes are processes with the settings of the compose file.
+ */
+final class SecuredCluster implements AutoCloseable {
+    static final boolean IN_CONTAINERS = "1".equals(System.getenv("QUORATE_REQUIRE_DOCKER"));
+
+    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+    private static final String COMPOSE_FILE = "deploy/docker-compose.secure.yml";
+    private static final Pattern USUAL_PORT = Pattern.compile("(?<=:)7([456])0([012])\\b");
+    private static final Pattern SETTING = Pattern.compile("(QUORATE_\\w+): \"?([^\"\\n]+)");
+
+    private final Path directory;
+    private final List<Integer> ports = LiveCluster.freePorts(9);
+    private final String project = "quorate-test-" + ports.get(0);
+    private final List<QuorateProcess> nodes = new ArrayList<>();
+    private final List<QuorateClient> clients = new ArrayList<>();
+
+    SecuredCluster(Path directory) throws IOException {
+        this.directory = directory;
+        Files.createDirectories(directory.resolve("bin"));
+        Files.createDirectories(directory.resolve("deploy"));
+        Files.createSymbolicLink(directory.resolve("bin/quorate"), ShippedLauncher.in(directory));
+        Files.copy(ROOT.resolve("README.md"), directory.resolve("README.md"));
+        for (String file : List.of("deploy/secure", COMPOSE_FILE)) {
+            Path copy = Files.copy(ROOT.resolve(file), directory.resolve(file));
+            Files.writeString(
+                    copy,
+                    here(Files.readString(copy))
+                            .replace("context: ..", "context: " + ROOT)
+                            .replace("quorate:local", project));
+        }
+    }
+
+    /** Runs the two commands of the manual, and returns a client of the administrator. */
+    QuorateClient start(List<String> launcher) throws IOException {
+        run("deploy/secure");
+        if (IN_CONTAINERS) {
+            run("export BASE_IMAGE=$(docker images --format '{{.Repository}}:{{.Tag}}' quorate-base:local)\n"
+                    + compose("up -d --build"));
+        } else {
+            for (int node = 1; node <= 3; node++) {
+                Path log = directory.resolve("node-" + node + ".log");
+                nodes.add(QuorateProcess.start(launcher, settingsOf(node), log, log, "server"));
+            }
+        }
+        QuorateClient admin = connect(Credentials.passwordFile("admin", secret("admin.password")));
+        Await.until(
+                "all nodes are up",
+                LiveCluster.START_LIMIT,
+                () -> admin.admin().describeCluster().nodes().stream()
+                                .filter(Admin.NodeInfo::up)
+                                .count()
+                        == 3);
+        return admin;
+    }
+
+    /** Only addresses and paths differ from those in a container. */
+    private Map<String, String> settingsOf(int node) throws IOException {
+        String[] sections = Files.readString(directory.resolve(COMPOSE_FILE)).split("(?m)^  n\\d:$", -1);
+        Map<String, String> settings = new TreeMap<>();
+        SETTING.matcher(sections[0] + sections[node])
+                .results()
+                .forEach(setting -> settings.put(
+                        setting.group(1),
+                        setting.group(2)
+                                .replaceAll("\\$\\{SECURE_HOST.*}|0\\.0\\.0\\.0", "127.0.0.1")
+                                .replace("/etc/quorate", secret("n" + node).toString())));
+        settings.put("QUORATE_CLUSTER_NODES", here("1@127.0.0.1:7500,2@127.0.0.1:7501,3@127.0.0.1:7502"));
+        settings.put("QUORATE_PEER_LISTEN", here("127.0.0.1:750" + (node - 1)));
+        settings.put("QUORATE_HTTP_LISTEN", here("127.0.0.1:760" + (node - 1)));
+        settings.put("QUORATE_DATA_DIR", LiveCluster.dataOf(directory, node).toString());
+        // A busy machine must not cause an election, which the tests would take for a disturbance.
+        settings.put("QUORATE_RAFT_TICK_MS", Integer.toString(50 * Await.PATIENCE));
+        return settings;
+    }
+
+    /** Replaces the usual ports in the text by those of this cluster. */
+    String here(String text) {
+        return USUAL_PORT.matcher(text).replaceAll(port -> ports.get(
+                        3 * (Integer.parseInt(port.group(1)) - 4) + Integer.parseInt(port.group(2)))
+                .toString());
+    }
+
+    Path secret(String name) {
+        return directory.resolve("deploy/secrets").resolve(name);
+    }
+
+    /** The client is closed with the cluster. */
+    QuorateClient connect(Credentials credentials) {
+        QuorateClient client =
+                QuorateClient.connect(ClientConfig.of(here("127.0.0.1:7400,127.0.0.1:7401,127.0.0.1:7402"))
+                        .withTls(Tls.trusting(secret("ca.crt")))
+                        .withCredentials(credentials));
+        clients.add(client);
+        return client;
+    }
+
+    /** Runs commands that must succeed, and returns all that they print. Their curl has the administrator's settings. */
+    String run(String commands) {
+        Map<String, String> environment = Map.of(
+                "QUORATE_CONTEXTS_FILE",
+                directory.resolve("contexts.json").toString(),
+                "JAVA_HOME",
+                System.getProperty("java.home"),
+                "no_proxy",
+                "127.0.0.1");
+        String script =
+                "cd \"$0\"; exec 2>&1; curl() { command curl -K deploy/secrets/curlrc \"$@\"; }\n" + here(commands);
+        QuorateProcess.Outcome outcome = QuorateProcess.run(
+                List.of("bash", "-euo", "pipefail", "-c", script),
+                directory,
+                environment,
+                Duration.ofMinutes(3),
+                directory.toString());
+        assertEquals(0, outcome.exitCode(), () -> commands + "\nsaid:\n" + outcome.output());
+        return outcome.output();
+    }
+
+    String compose(String arguments) {
+        return "$(command -v docker-compose || echo docker compose) -p " + project + " -f " + COMPOSE_FILE + " "
+                + arguments;
+    }
+
+    /** The command that kills a node. */
+    String kill(int node) {
+        return IN_CONTAINERS
+                ? compose("kill n" + node)
+                : "kill -KILL " + nodes.get(node - 1).pid();
+    }
+
+    String logs() {
+        return run(IN_CONTAINERS ? compose("logs --no-color") : "cat node-?.log");
+    }
+
+    /** The printable bytes of the first node's data directory, arguments and environment. */
+    String filesAndProcess() {
+        String dump = IN_CONTAINERS
+                ? compose("exec -T n1 find /var/lib/quorate /proc/1/cmdline /proc/1/environ")
+                : "find node-1 /proc/" + nodes.get(0).pid() + "/{cmdline,environ}";
+        // The node may replace a file meanwhile.
+        return run("{ " + dump + " -type f -exec cat {} + || true; } | LC_ALL=C tr -cd '[:print:]'");
+    }
+
+    @Override
+    public void close() {
+        try {
+            clients.forEach(QuorateClient::close);
+        } finally {
+            nodes.forEach(QuorateProcess::kill);
+            if (IN_CONTAINERS) {
+                run(compose("down --timeout 0 --volumes --rmi all"));
+            }
+        }
+    }
+}

@@ -1,0 +1,76 @@
+# Three nodes with TLS and logins (docs/containers.md):
+#
+#   deploy/secure [HOST]
+#   docker compose -f deploy/docker-compose.secure.yml up -d --build
+#
+# The first command writes secrets/ and .env beside this file.
+
+x-node: &node
+  image: quorate:local
+  build:
+    context: ..
+    dockerfile: deploy/Dockerfile
+    args:
+      BASE_IMAGE: ${BASE_IMAGE:-eclipse-temurin:17-jre}
+  restart: unless-stopped
+  stop_grace_period: 60s
+  networks: [quorate]
+  read_only: true
+  # Netty unpacks its native transport and TLS there, and Docker mounts it without the right to execute unless told.
+  tmpfs: ["/tmp:exec"]
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+
+x-environment: &environment
+  QUORATE_CLUSTER_ID: secure
+  QUORATE_CLUSTER_NODES: 1@n1:7500,2@n2:7500,3@n3:7500
+  QUORATE_PEER_LISTEN: 0.0.0.0:7500
+  QUORATE_HTTP_LISTEN: 0.0.0.0:7600
+  QUORATE_TLS_MODE: require
+  QUORATE_TLS_CA_FILE: /etc/quorate/ca.crt
+  QUORATE_AUTH_ADMIN_FILE: /etc/quorate/admin
+
+services:
+  n1:
+    <<: *node
+    environment:
+      <<: *environment
+      QUORATE_NODE_ID: "1"
+      QUORATE_CLIENT_LISTEN: 0.0.0.0:7400
+      QUORATE_CLIENT_ADVERTISE: ${SECURE_HOST:?run deploy/secure first}:7400
+      QUORATE_TLS_CERT_FILE: /etc/quorate/node-1.crt
+      QUORATE_TLS_KEY_FILE: /etc/quorate/node-1.key
+    ports: ["${SECURE_BIND:-127.0.0.1}:7400:7400", "${SECURE_BIND:-127.0.0.1}:7600:7600"]
+    volumes: ["secure-n1:/var/lib/quorate", "./secrets/n1:/etc/quorate:ro,z"]
+
+  n2:
+    <<: *node
+    environment:
+      <<: *environment
+      QUORATE_NODE_ID: "2"
+      QUORATE_CLIENT_LISTEN: 0.0.0.0:7401
+      QUORATE_CLIENT_ADVERTISE: ${SECURE_HOST:?run deploy/secure first}:7401
+      QUORATE_TLS_CERT_FILE: /etc/quorate/node-2.crt
+      QUORATE_TLS_KEY_FILE: /etc/quorate/node-2.key
+    ports: ["${SECURE_BIND:-127.0.0.1}:7401:7401", "${SECURE_BIND:-127.0.0.1}:7601:7600"]
+    volumes: ["secure-n2:/var/lib/quorate", "./secrets/n2:/etc/quorate:ro,z"]
+
+  n3:
+    <<: *node
+    environment:
+      <<: *environment
+      QUORATE_NODE_ID: "3"
+      QUORATE_CLIENT_LISTEN: 0.0.0.0:7402
+      QUORATE_CLIENT_ADVERTISE: ${SECURE_HOST:?run deploy/secure first}:7402
+      QUORATE_TLS_CERT_FILE: /etc/quorate/node-3.crt
+      QUORATE_TLS_KEY_FILE: /etc/quorate/node-3.key
+    ports: ["${SECURE_BIND:-127.0.0.1}:7402:7402", "${SECURE_BIND:-127.0.0.1}:7602:7600"]
+    volumes: ["secure-n3:/var/lib/quorate", "./secrets/n3:/etc/quorate:ro,z"]
+
+networks:
+  quorate: {}
+
+volumes:
+  secure-n1: {}
+  secure-n2: {}
+  secure-n3: {}
