@@ -190,7 +190,7 @@ final class CommandTree {
 
     private int usageError(ParameterException e) {
         // The parser's message would repeat the secret.
-        if (arguments.stream().anyMatch(argument -> argument.matches("(?s)--(password|new-password|token)(=.*)?"))) {
+        if (arguments.stream().anyMatch(CommandTree::isOptionWithSecret)) {
             return print(
                     "USAGE",
                     "no option takes a password or token, since other users of this machine can see arguments",
@@ -204,6 +204,10 @@ final class CommandTree {
             suggestion = suggestions.isEmpty() ? "" : "did you mean " + String.join(" or ", suggestions) + "? ";
         }
         return print("USAGE", e.getMessage(), suggestion + command + " --help shows how", ExitCode.USAGE);
+    }
+
+    private static boolean isOptionWithSecret(String argument) {
+        return argument.matches("(?s)--(password|new-password|token)(=.*)?");
     }
 
     private int failure(Exception e, CommandLine line) {

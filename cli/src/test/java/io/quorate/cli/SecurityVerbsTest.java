@@ -7,10 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
 import io.quorate.node.server.QuorateServer;
+import io.quorate.wire.tls.CertificateAuthority;
+import io.quorate.wire.tls.CertifiedKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -36,7 +41,12 @@ class SecurityVerbsTest {
     @BeforeAll
     static void start() throws Exception {
         ok("cert init verbs");
-        ok("cert node 1 --host 127.0.0.1");
+        Path certs = directory.resolve("certs");
+        Instant now = Instant.now();
+        CertificateAuthority.of(CertifiedKey.read(certs.resolve("ca.crt"), certs.resolve("ca.key")))
+                .validBetween(now.minus(Duration.ofDays(365)), now.plus(Duration.ofDays(1)))
+                .issueNode(1, List.of("127.0.0.1"))
+                .write(certs.resolve("node-1.crt"), certs.resolve("node-1.key"));
         Files.writeString(directory.resolve("admin"), PASSWORD + "\r\n");
         nodeVariables = Map.of(
                 "QUORATE_TLS_MODE",
@@ -191,7 +201,15 @@ class SecurityVerbsTest {
         } finally {
             ok("security enable");
         }
-        says(0, "security on · logged in as admin (administrator)\n\n1\trequire", "security status");
+        says(3, "security on · logged in as admin (administrator)\n\n1\trequire", "security status");
+    }
+
+    @Test
+    @DisplayName("the node's warnings, here of its old certificate, are shown without making the cluster unhealthy")
+    void warnings() throws Exception {
+        says(0, "\nwarning: node 1: ", "cluster status");
+        says(0, "\"warnings\":[\"node 1: ", "cluster status -o json");
+        says(0, "\nwarning: node 1: ", "explain orders");
     }
 
     @Test

@@ -5,6 +5,7 @@ import io.quorate.cli.local.DevKeys;
 import io.quorate.cli.local.DevState;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.InvalidAddressException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -46,7 +47,10 @@ public record Bootstrap(List<String> addresses, String origin, Optional<String> 
                     ? chosen.with(access)
                     : new Bootstrap(parse(flag), "--bootstrap", Optional.empty(), access);
         }
-        List<Bootstrap> known = known(contexts, context);
+        List<Bootstrap> known = known(
+                contexts,
+                context,
+                flag != null || context.variable(ENVIRONMENT_KEY).isPresent());
         Bootstrap found = flag != null
                 ? at(parse(flag), "--bootstrap", known)
                 : context.variable(ENVIRONMENT_KEY)
@@ -55,12 +59,12 @@ public record Bootstrap(List<String> addresses, String origin, Optional<String> 
         return found.with(variables.over(found.access));
     }
 
-    /** The clusters that may be meant if no address is given, the likeliest first. */
-    private static List<Bootstrap> known(Contexts contexts, CliContext context) {
+    /** The clusters that may be meant, the likeliest first. */
+    private static List<Bootstrap> known(Contexts contexts, CliContext context, boolean addressed) {
         List<Bootstrap> known = new ArrayList<>();
         context.variable(Contexts.CHOICE_KEY).ifPresent(name -> known.add(of(contexts.get(name))));
         Path directory = context.workingDirectory().resolve(DevState.DEFAULT_DIRECTORY);
-        DevState.readIfPresent(directory)
+        devState(directory, addressed)
                 .filter(DevState::isRunning)
                 .ifPresent(dev -> known.add(new Bootstrap(
                         dev.clientAddresses(),
@@ -78,6 +82,18 @@ public record Bootstrap(List<String> addresses, String origin, Optional<String> 
                         current -> known.add(new Bootstrap(current.addresses, current.origin, doubt, current.access)));
         known.add(new Bootstrap(DEFAULT_ADDRESSES, "the default", doubt, Access.NONE));
         return known;
+    }
+
+    /** A command that has its addresses also works in a directory that it cannot read. */
+    private static Optional<DevState> devState(Path directory, boolean addressed) {
+        try {
+            return DevState.readIfPresent(directory);
+        } catch (UncheckedIOException | IllegalStateException e) {
+            if (addressed) {
+                return Optional.empty();
+            }
+            throw e;
+        }
     }
 
     /** The login of a known cluster goes only to the addresses of that cluster. */

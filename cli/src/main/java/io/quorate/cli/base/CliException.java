@@ -89,8 +89,7 @@ public final class CliException extends RuntimeException {
                 "--ca-file FILE names the cluster's authority; quorate context list shows saved settings";
             case "UNAUTHENTICATED" ->
                 "log in with --user and --password-file, with --token-file, or with --cert-file and --key-file";
-            case "PERMISSION_DENIED" ->
-                "quorate acl check shows the deciding rule; an administrator grants rights with quorate acl add";
+            case "PERMISSION_DENIED" -> "quorate security status shows your user, quorate acl list its rights";
             case "QUOTA_EXCEEDED" -> "try again slower; quorate quota list shows the limits";
             case "OVERLOADED" -> "try again, or slower";
             case "DISK_FULL" -> "quorate cluster status shows which disks are full; appends resume when there is room";

@@ -43,8 +43,13 @@ public final class ClusterProbe implements AutoCloseable {
     /** After the first answer, the other nodes have this long. */
     private static final long OTHERS_NANOS = 1_000_000_000L;
 
+    /** A secured node gives this reason until it has learnt the users. */
+    private static final String NOT_READY = "NO_LEADER";
+
     private final DirectChannels channels;
-    private Optional<CliException> refusal = Optional.empty();
+
+    /** By address: the refusal of the last question there. A node that is down or silent has none. */
+    private final Map<String, CliException> refusals = new TreeMap<>();
 
     /** @param config only its TLS and credentials are used */
     public ClusterProbe(ClientConfig config) {
@@ -125,22 +130,25 @@ public final class ClusterProbe implements AutoCloseable {
                 answers.add(result.get());
             }
         }
-        refusal = answers.isEmpty() ? refusalAmong(errors) : Optional.empty();
+        addresses.forEach(refusals::remove);
+        errors.forEach((address, error) -> {
+            CliException refusal = CliException.of(DirectChannels.exception(address, error));
+            if (refusal.isAboutCaller() || refusal.reason().equals(NOT_READY)) {
+                refusals.put(address, refusal);
+            }
+        });
         return answers;
     }
 
-    private static Optional<CliException> refusalAmong(Map<String, Throwable> errors) {
-        return new TreeMap<>(errors)
-                .entrySet().stream()
-                        .map(error -> CliException.of(DirectChannels.exception(error.getKey(), error.getValue())))
-                        .filter(CliException::isAboutCaller)
-                        .findFirst();
+    /** The refusals of the nodes that are up, but did not answer their last question. */
+    public List<CliException> refusals() {
+        return List.copyOf(refusals.values());
     }
 
-    /** @throws CliException if the last question got no answer, and a node has refused this caller */
+    /** @throws CliException the first of the {@link #refusals}, if there are any */
     public void checkNotRefused() {
-        if (refusal.isPresent()) {
-            throw refusal.get();
+        if (!refusals.isEmpty()) {
+            throw refusals().get(0);
         }
     }
 
@@ -160,8 +168,8 @@ public final class ClusterProbe implements AutoCloseable {
      */
     public Map<Integer, DescribeClusterResponse> answers(List<String> bootstrap, Duration patience) {
         Map<Integer, DescribeClusterResponse> answers = ask(bootstrap, patience);
-        checkNotRefused();
         if (answers.isEmpty()) {
+            checkNotRefused();
             throw new CliException(
                     ExitCode.UNAVAILABLE,
                     "UNAVAILABLE",
@@ -173,14 +181,13 @@ public final class ClusterProbe implements AutoCloseable {
                 .allMatch(answer -> answer.getSecurity().getTlsMode().isEmpty())) {
             // The nodes are older, or have left out all that this user may not see, which would look like an outage.
             // Events need the same right, and their refusal names it.
-            events(
-                    bootstrap,
-                    ListEventsRequest.newBuilder()
-                            .setRecentOnly(true)
-                            .setLimit(1)
-                            .build(),
-                    patience);
-            checkNotRefused();
+            ListEventsRequest any = ListEventsRequest.newBuilder()
+                    .setRecentOnly(true)
+                    .setLimit(1)
+                    .build();
+            if (events(bootstrap, any, patience).isEmpty()) {
+                checkNotRefused();
+            }
         }
         List<String> others = new ArrayList<>();
         for (Node node : answers.values().iterator().next().getNodesList()) {

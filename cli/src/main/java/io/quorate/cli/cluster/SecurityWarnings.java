@@ -14,8 +14,8 @@ import java.util.Map;
 public final class SecurityWarnings {
     private SecurityWarnings() {}
 
-    /** Returns each warning once, with the nodes that give it. */
-    public static List<String> of(Collection<DescribeClusterResponse> answers) {
+    /** Returns each warning once, with the nodes that give it, and then the refusals of the other nodes. */
+    public static List<String> of(Collection<DescribeClusterResponse> answers, ClusterProbe probe) {
         Map<String, List<String>> nodesByWarning = new LinkedHashMap<>();
         for (DescribeClusterResponse answer : answers) {
             for (String warning : answer.getSecurity().getWarningsList()) {
@@ -27,6 +27,7 @@ public final class SecurityWarnings {
         List<String> warnings = new ArrayList<>();
         nodesByWarning.forEach((warning, nodes) ->
                 warnings.add((nodes.size() == 1 ? "node " : "nodes ") + String.join(", ", nodes) + ": " + warning));
+        probe.refusals().forEach(refusal -> warnings.add(String.valueOf(refusal.getMessage())));
         return warnings;
     }
 

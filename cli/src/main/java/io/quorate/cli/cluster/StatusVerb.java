@@ -36,11 +36,13 @@ final class StatusVerb extends ClientVerb {
     @Override
     public Integer call() {
         Collection<DescribeClusterResponse> answers;
+        List<String> warnings;
         try (ClusterProbe probe = new ClusterProbe(clientConfig())) {
             answers = probe.answers(bootstrap().addresses(), timeout()).values();
+            warnings = SecurityWarnings.of(answers, probe);
         }
         ClusterSnapshot cluster = ClusterSnapshot.of(answers);
-        List<String> warnings = SecurityWarnings.of(answers);
+
         Health health = Health.of(cluster);
         OutputFormat chosen = output.format(terminal());
         if (chosen == OutputFormat.JSON) {

@@ -137,6 +137,7 @@ public final class EventsVerb extends ClientVerb {
             Map<Integer, Long> seen = new TreeMap<>();
             List<Located> first = ask(probe, addresses, request, seen);
             if (seen.isEmpty()) {
+                probe.checkNotRefused();
 
                 throw wanted.isPresent() ? unknown(wanted.get()) : noAnswer();
             }
@@ -146,6 +147,13 @@ public final class EventsVerb extends ClientVerb {
                 terminal().flush();
                 Pause.millis(FOLLOW_PAUSE_MILLIS);
                 List<Located> more = ask(probe, addresses, request, seen);
+                // A quota or one node's certificate may pass. A lost login or right does not.
+                for (CliException refusal : probe.refusals()) {
+                    if (refusal.reason().equals("UNAUTHENTICATED")
+                            || refusal.reason().equals("PERMISSION_DENIED")) {
+                        throw refusal;
+                    }
+                }
                 if (!more.isEmpty()) {
                     printer.print(more);
                 }
@@ -186,7 +194,7 @@ public final class EventsVerb extends ClientVerb {
             request.setAfterSequence(seen.getOrDefault(id, 0L));
             ListEventsResponse answer =
                     probe.events(List.of(address), request.build(), PATIENCE).get(id);
-            probe.checkNotRefused();
+
             if (answer != null) {
                 seen.put(id, answer.getLastSequence());
                 answer.getEventsList().forEach(event -> events.add(new Located(id, event)));

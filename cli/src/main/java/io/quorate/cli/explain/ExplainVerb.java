@@ -102,7 +102,7 @@ public final class ExplainVerb extends ClientVerb {
     private List<Explanation> diagnose() {
         String name = resource().name();
         Evidence evidence = evidence();
-        warnings = SecurityWarnings.of(evidence.answers().values());
+
         if (target == null) {
             try (QuorateClient client = connect()) {
                 return new GroupInquiry(client, evidence, name).explain();
@@ -160,6 +160,7 @@ public final class ExplainVerb extends ClientVerb {
         try (ClusterProbe probe = new ClusterProbe(clientConfig())) {
             Map<Integer, DescribeClusterResponse> answers =
                     probe.answers(bootstrap().addresses(), timeout());
+            warnings = SecurityWarnings.of(answers.values(), probe);
             List<String> addresses = new ArrayList<>();
             for (DescribeClusterResponse answer : answers.values()) {
                 answer.getNodesList().stream()

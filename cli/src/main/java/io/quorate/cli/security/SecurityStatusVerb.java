@@ -31,8 +31,12 @@ final class SecurityStatusVerb extends AdminVerb {
     @Override
     public Integer call() {
         CallerInfo caller = ask(SecurityAdmin::whoAmI);
-        Collection<DescribeClusterResponse> nodes = nodes();
-        List<String> warnings = SecurityWarnings.of(nodes);
+        Collection<DescribeClusterResponse> nodes;
+        List<String> warnings;
+        try (ClusterProbe probe = new ClusterProbe(clientConfig())) {
+            nodes = nodes(probe);
+            warnings = nodes.isEmpty() ? List.of() : SecurityWarnings.of(nodes, probe);
+        }
         if (output.isJson()) {
             terminal()
                     .println(Json.write(Json.object(
@@ -60,8 +64,8 @@ final class SecurityStatusVerb extends AdminVerb {
         return warnings.isEmpty() ? ExitCode.OK : ExitCode.UNHEALTHY;
     }
 
-    private Collection<DescribeClusterResponse> nodes() {
-        try (ClusterProbe probe = new ClusterProbe(clientConfig())) {
+    private Collection<DescribeClusterResponse> nodes(ClusterProbe probe) {
+        try {
             Map<Integer, DescribeClusterResponse> answers =
                     probe.answers(bootstrap().addresses(), timeout());
             ClusterSnapshot.of(answers.values()).nodes().stream()

@@ -81,6 +81,16 @@ class BootstrapTest {
                 Bootstrap.resolve(null, null, context("env:1")).doubt());
     }
 
+    @Test
+    @DisplayName("is that of --bootstrap even if the directory of the dev cluster cannot be read")
+    void unreadable() throws Exception {
+        Files.createFile(directory.resolve("quorate-dev"));
+
+        assertEquals(
+                List.of("flag:1"),
+                Bootstrap.resolve("flag:1", null, context("")).addresses());
+    }
+
     private void devCluster(ProcessRef processOfNode2) throws IOException {
         Path home = Files.createDirectories(directory.resolve("quorate-dev"));
         new DevState(

@@ -22,6 +22,9 @@ import org.slf4j.LoggerFactory;
 final class Keyring implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Keyring.class);
 
+    /** At the level DEBUG, this logger of gRPC prints all headers and the start of each message. */
+    private static final String FRAME_LOGGER = "io.grpc.netty.shaded.io.grpc.netty.NettyClientHandler";
+
     private final Optional<Credentials> credentials;
     private final ScheduledThreadPoolExecutor reader;
 
@@ -33,6 +36,9 @@ final class Keyring implements AutoCloseable {
 
     /** @throws IllegalArgumentException if a file cannot be used */
     Keyring(Tls tls, Optional<Credentials> credentials) {
+        if (LoggerFactory.getLogger(FRAME_LOGGER).isDebugEnabled()) {
+            LOG.warn("gRPC writes passwords and tokens into this log; set the logger {} to INFO", FRAME_LOGGER);
+        }
         this.credentials = credentials;
         this.material = new TlsMaterial(tls);
         this.authorization = credentials.map(Credentials::authorization);

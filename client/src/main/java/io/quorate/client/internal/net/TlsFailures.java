@@ -12,7 +12,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 
-/** Recognises the failed handshakes that only a change of configuration can cure. */
+/**
+ * Recognises the failed handshakes that only a change of configuration can cure.
+ *
+ * <p>Netty and the JDK report an alert only as text. If that text changes, the node counts as one that is down: the
+ * request fails later, and nothing unsafe follows.
+ */
 final class TlsFailures {
     static final String REASON = "TLS_FAILED";
 

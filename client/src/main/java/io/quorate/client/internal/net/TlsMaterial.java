@@ -8,6 +8,7 @@ import io.quorate.client.Tls;
 import io.quorate.wire.tls.CertifiedKey;
 import io.quorate.wire.tls.Pem;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
@@ -53,22 +54,33 @@ final class TlsMaterial {
     }
 
     private List<X509Certificate> readAuthorities() {
-        return files.caFile().map(Pem::certificates).orElse(List.of());
+        return files.caFile()
+                .map(TlsMaterial::rereadable)
+                .map(Pem::certificates)
+                .orElse(List.of());
     }
 
     private List<X509Certificate> readChain() {
         return files.identity()
                 .map(Tls.Identity::certFile)
+                .map(TlsMaterial::rereadable)
                 .map(Pem::certificates)
                 .orElse(List.of());
     }
 
     /** The alert of a node would not tell the dates. */
     private static CertifiedKey readValid(Tls.Identity identity) {
-        CertifiedKey own = CertifiedKey.read(identity.certFile(), identity.keyFile());
+        CertifiedKey own = CertifiedKey.read(identity.certFile(), rereadable(identity.keyFile()));
         NodeTrust.problemWithDates(own.certificate()).ifPresent(problem -> {
             throw new IllegalArgumentException(identity.certFile() + " " + problem);
         });
         return own;
+    }
+
+    private static Path rereadable(Path file) {
+        if (Files.exists(file) && !Files.isRegularFile(file)) {
+            throw new IllegalArgumentException(file + " is a pipe or directory; name a file, which can be read again");
+        }
+        return file;
     }
 }
