@@ -286,10 +286,14 @@ class ArchitectureTest {
                         "its public signatures name no gRPC, protobuf, Guava, generated or internal type",
                         classes()
                                 .that()
-                                .resideInAnyPackage("io.quorate.client", "io.quorate.client.consumer")
+                                .resideInAnyPackage(
+                                        "io.quorate.client", "io.quorate.client.consumer", "io.quorate.client.security")
                                 .and(describe("users can name", ArchitectureTest::isPublicToUsers))
                                 .should(showOnlyTypesOf(
-                                        "io.quorate.client", "io.quorate.client.consumer", "javax.sql"))),
+                                        "io.quorate.client",
+                                        "io.quorate.client.consumer",
+                                        "io.quorate.client.security",
+                                        "javax.sql"))),
                 rule(
                         "the wire codec knows bytes, not messages",
                         noClasses()
@@ -323,7 +327,8 @@ class ArchitectureTest {
     Stream<DynamicTest> words() {
         return Stream.of(rule(
                 "no method both gets an error message and searches a string",
-                noClasses().should(decideByWords())));
+                // Netty and the JDK report a TLS alert only as text.
+                noClasses().that().doNotHaveSimpleName("TlsFailures").should(decideByWords())));
     }
 
     private static ArchCondition<JavaClass> decideByWords() {
