@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
 import io.quorate.logstore.DataDirectory;
+import io.quorate.logstore.Journal;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.logstore.StoreIdentity;
@@ -112,6 +113,29 @@ class LogVerbsTest {
                     new EntryId(4, ENTRIES + 1), EntryType.RECORDS, 38, claimed, 21_000, Payload.wrap(batch))));
             store.force();
         }
+    }
+
+    @Test
+    @DisplayName("show the votes and records that are only in the journal, and settle moves them into the logs")
+    void journal() {
+        Path node = directory.resolve("node");
+        LogStoreConfig config = new LogStoreConfig(8192, 0, 1024, false);
+        try (Journal journal = Journal.open(disk, node, config, Runnable::run, new WriteBuffer(4096));
+                LogStore store = journal.openLog(disk, new StoreIdentity("demo", 2, 3), config, Runnable::run)) {
+            journal.start();
+            store.putHardState(new HardState(5, Optional.of(new NodeId(3))));
+            assertTrue(store.appendToJournal(List.of(batch(ENTRIES + 1))));
+        }
+        String before = cli.run("log", "verify", "node", "--records").out();
+        assertTrue(before.contains("journal · term 5, voted for node 3 · entries 21 to 21"), before);
+        assertTrue(before.contains("2 groups, no damage"), before);
+        assertTrue(cli.run("log", "dump", "node/groups/3", "--records").out().contains("k21"));
+
+        cli.run("log", "settle", "node");
+
+        String after = cli.run("log", "verify", "node").out();
+        assertTrue(after.contains("term 5, voted for node 3 · durable to 21") && !after.contains("journal ·"), after);
+        assertTrue(cli.run("log", "dump", "node/groups/3", "--records").out().contains("k21"));
     }
 
     @Test

@@ -98,4 +98,27 @@ class GroupDirectoriesTest {
         next.remove(7);
         assertFalse(rebooted.exists(GROUP));
     }
+
+    @Test
+    @DisplayName("and its part of the journal go together, whenever the power fails")
+    void withJournal() {
+        HardState vote = new HardState(2, Optional.of(new NodeId(3)));
+        for (int operation = 1; operation <= 2 * OPERATIONS; operation++) {
+            SimulatedDisk disk = new SimulatedDisk(operation);
+            GroupDirectories directories = directories(disk);
+            fill(directories);
+            directories.journal().start();
+            try (LogStore store = directories.open(7)) {
+                store.putHardState(vote);
+                store.force();
+            }
+            disk.crashAfter(operation);
+
+            assertThrows(SimulatedCrash.class, () -> directories.remove(7));
+
+            try (LogStore store = directories(disk.reopen()).open(7)) {
+                assertEquals(store.recovered().terms().lastIndex() == 0 ? HardState.INITIAL : vote, store.hardState());
+            }
+        }
+    }
 }
