@@ -382,7 +382,7 @@ final class RequestRouter implements NodeApi {
     }
 
     private static Refusal halted() {
-        return Refusal.of(Reason.INTERNAL, "this node has stopped after a fatal error; its log has the details");
+        return Refusal.of(Reason.SHUTTING_DOWN, "this node has stopped after a fatal error; its log has the details");
     }
 
     private ClusterView.TopicView changedTopic(Outcome outcome) {

@@ -276,14 +276,10 @@ public final class SimulatedNode {
         } catch (StorageException refused) {
             if (disk.isForeign()) {
                 world.sightings().met(RareState.FOREIGN_DISK_REFUSED);
-                endRefusedStart(() -> {});
+                endProcess(() -> {});
             } else if (refused.getCause() instanceof NoSpaceException) {
                 // The new disk has no space even for the node's identity. Retry, as a supervisor would.
-                endRefusedStart(() -> world.time().schedule(START_AGAIN_NANOS, id + "-again", () -> {
-                    if (!up) {
-                        start();
-                    }
-                }));
+                endProcess(this::startAgainSoon);
             } else {
                 throw refused;
             }
@@ -303,8 +299,16 @@ public final class SimulatedNode {
         }
     }
 
-    /** Ends a process that has refused to start. */
-    private void endRefusedStart(Runnable then) {
+    private void startAgainSoon() {
+        world.time().schedule(START_AGAIN_NANOS, id + "-again", () -> {
+            if (!up) {
+                start();
+            }
+        });
+    }
+
+    /** Ends a process that has refused to start, or has stopped itself. */
+    private void endProcess(Runnable then) {
         int thisStart = starts;
         world.time().schedule(0, id + "-refused", () -> {
             if (up && starts == thisStart) {
@@ -514,5 +518,8 @@ public final class SimulatedNode {
 
     private void onFatal(Throwable cause) {
         onThrown(cause);
+        if (disk.failsForces() && !disk.hasLostPower()) {
+            endProcess(this::startAgainSoon);
+        }
     }
 }
