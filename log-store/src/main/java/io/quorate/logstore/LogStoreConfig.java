@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.logstore;
 
+import io.quorate.logstore.internal.format.SparseIndex;
+
 /**
  * The settings of a {@link LogStore}.
  *
@@ -16,6 +18,9 @@ package io.quorate.logstore;
 public record LogStoreConfig(
         int segmentBytes, int zeroAheadBytes, int indexIntervalBytes, boolean directIo, boolean startsSmall) {
     public static final LogStoreConfig DEFAULT = new LogStoreConfig(128 << 20, 16 << 20, 16 << 10);
+
+    /** These take 48 MiB. */
+    private static final int INDEX_ENTRIES_OF_NODE = 1 << 20;
 
     public LogStoreConfig {
         if (segmentBytes < 4096 || zeroAheadBytes < 0 || indexIntervalBytes < 1) {
@@ -34,8 +39,15 @@ public record LogStoreConfig(
         this(segmentBytes, zeroAheadBytes, indexIntervalBytes, true);
     }
 
-    /** Returns these settings for one of many logs, of which most may stay nearly empty. */
-    public LogStoreConfig startingSmall() {
-        return new LogStoreConfig(segmentBytes, zeroAheadBytes, indexIntervalBytes, directIo, true);
+    /**
+     * Returns these settings for one of {@code logs} logs of a node. It starts small, because most logs may stay nearly
+     * empty. Among thousands it also gets a sparser index, so that all indexes together fit into memory.
+     */
+    public LogStoreConfig asOneOf(int logs) {
+        int entries = Integer.highestOneBit(Math.max(1, INDEX_ENTRIES_OF_NODE / Math.max(1, logs)));
+        int intervalBytes = entries >= SparseIndex.ENTRIES_MAX
+                ? indexIntervalBytes
+                : Math.max(indexIntervalBytes, segmentBytes / entries);
+        return new LogStoreConfig(segmentBytes, zeroAheadBytes, intervalBytes, directIo, true);
     }
 }

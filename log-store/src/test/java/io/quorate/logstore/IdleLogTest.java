@@ -21,6 +21,8 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @DisplayName("An idle log")
 class IdleLogTest {
@@ -46,6 +48,13 @@ class IdleLogTest {
 
     private static List<LogEntry> all(LogStore store) {
         return store.read(1, ENTRIES.size(), Integer.MAX_VALUE);
+    }
+
+    @ParameterizedTest(name = "one of {0} logs: an entry every {1} KiB")
+    @CsvSource({"1, 16", "1024, 16", "1025, 256", "12000, 2048"})
+    @DisplayName("keeps a smaller index if its node has thousands of logs")
+    void sparserIndex(int count, int intervalKib) {
+        assertEquals(intervalKib << 10, LogStoreConfig.DEFAULT.asOneOf(count).indexIntervalBytes());
     }
 
     @Test

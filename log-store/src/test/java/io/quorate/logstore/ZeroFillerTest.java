@@ -76,7 +76,7 @@ class ZeroFillerTest {
     @DisplayName("of a log that starts small begins after many flushes, and stays in proportion to its data")
     void startsSmall() {
         disk.setDirectBlockBytes(0);
-        try (LogStore store = open(LogStoreConfig.DEFAULT.startingSmall())) {
+        try (LogStore store = open(LogStoreConfig.DEFAULT.asOneOf(1))) {
             runBackground();
             assertEquals(SegmentHeader.BYTES, disk.contents(FIRST).length);
             for (LogEntry entry : entriesOf(200, 1000)) {

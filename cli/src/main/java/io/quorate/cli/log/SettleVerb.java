@@ -79,7 +79,7 @@ final class SettleVerb extends Verb {
 
     private static int settle(Path path, Owner owner) {
         NioDisk disk = new NioDisk();
-        LogStoreConfig config = LogStoreConfig.DEFAULT.startingSmall();
+        LogStoreConfig config = LogStoreConfig.DEFAULT.asOneOf(1);
         try (DataDirectory locked = DataDirectory.open(disk, path, owner.clusterId(), owner.nodeId(), 0);
                 Journal journal = Journal.open(
                         disk,

@@ -54,6 +54,8 @@ public final class GroupDirectories {
     private final Journal journal;
     private final TenureFile tenures;
     private final OpenLogs openLogs;
+    /** How many replicas the node holds or is opening. */
+    private volatile int replicas;
 
     /** @throws StorageException if the data directory cannot be read */
     public GroupDirectories(
@@ -147,6 +149,10 @@ public final class GroupDirectories {
                 + "'; it gets everything back from the others");
     }
 
+    void setReplicaCount(int count) {
+        replicas = count;
+    }
+
     private LogStoreConfig withSegmentsOf(int maxBytes) {
         int segmentBytes = Math.min(config.segmentBytes(), maxBytes);
         return new LogStoreConfig(
@@ -191,7 +197,7 @@ public final class GroupDirectories {
             tenures.put(groupId, new TenureFile.Tenure(tenure, false));
         }
         return Optional.of(read(open(
-                groupId, name.isCoordinator() ? withSegmentsOf(COORDINATOR_SEGMENT_BYTES) : config.startingSmall())));
+                groupId, name.isCoordinator() ? withSegmentsOf(COORDINATOR_SEGMENT_BYTES) : config.asOneOf(replicas))));
     }
 
     /**

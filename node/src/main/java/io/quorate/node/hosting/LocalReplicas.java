@@ -140,6 +140,7 @@ public final class LocalReplicas {
         ReplicaSlot opening = new ReplicaSlot(wanted);
         unclaimed.forget(wanted.name().groupId());
         slots.put(wanted.name().groupId(), opening);
+        directories.setReplicaCount(slots.size());
         open(opening);
     }
 

@@ -19,7 +19,7 @@ public final class SparseIndex {
     public static final int ENTRY_BYTES = 48;
 
     /** The limit means 48 KiB of memory, and one entry every 128 KiB in a full segment of 128 MiB. */
-    static final int ENTRIES_MAX = 1_024;
+    public static final int ENTRIES_MAX = 1_024;
 
     private final int intervalBytes;
     /** The minimum distance between entries, except between the last two. */

@@ -142,7 +142,9 @@ public final class RecoveryActions {
         disk.createDirectories(directory);
         int leftovers = putAsideSegments() + deleteLeftovers(List.of(), true);
         int badSnapshots = snapshots.get().badCount();
-        disk.forceDirectory(directory);
+        if (leftovers > 0 || marks.resetTo() > 0) {
+            disk.forceDirectory(directory);
+        }
         active = Optional.of(makeFirst(header));
         activeTally = Optional.of(new SegmentTally(header, config));
         List<Segment> segments = List.of(new Segment(directory, header, identity, SegmentExtent.empty(header)));
