@@ -13,9 +13,11 @@ import io.quorate.node.seam.EventLoop;
 import io.quorate.node.security.Scram;
 import io.quorate.node.security.Security;
 import io.quorate.node.security.User;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -37,7 +39,6 @@ final class Passwords {
     private static final int HASHES = 2;
 
     private static final int KEY_BYTES = 32;
-    private static final long NOT_HASHED = -1;
 
     private static final Refusal SLOWED = Refusal.of(
                     Reason.UNAUTHENTICATED,
@@ -66,8 +67,11 @@ final class Passwords {
     private final WaitingLogins waiting = new WaitingLogins();
     private final Map<HashCode, Login> proven = new RecentMap<>();
 
-    /** The guesses that were counted, with the revision of the state in which they were wrong. */
-    private final Map<HashCode, Long> counted = new RecentMap<>();
+    /** The guesses that have been counted against their user. */
+    private final Set<HashCode> counted = Collections.newSetFromMap(new RecentMap<>());
+
+    /** The stored passwords that a guess did not match. It is hashed again only after they have changed. */
+    private final Map<HashCode, List<Scram>> mismatches = new RecentMap<>();
 
     /** By connection and user: the last password, if it was right. */
     private final Map<String, HashCode> shown = new RecentMap<>();
@@ -92,7 +96,7 @@ final class Passwords {
         Attempt attempt = new Attempt(user, network, fingerprint);
         String connection = origin.connection() + " " + user;
         // Any other password ends the exemption, because a guesser may have got the port of a closed connection.
-        boolean exempt = fingerprint.equals(shown.remove(connection)) || counted.containsKey(fingerprint);
+        boolean exempt = fingerprint.equals(shown.remove(connection)) || counted.contains(fingerprint);
         if (!exempt && !limitOf(user).allows(attempt.source())) {
             then.accept(slowed(user));
             return;
@@ -116,7 +120,7 @@ final class Passwords {
     }
 
     private void checkUnknown(Attempt attempt, String password, Consumer<Identity> then) {
-        if (counted.putIfAbsent(attempt.fingerprint(), NOT_HASHED) == null) {
+        if (counted.add(attempt.fingerprint())) {
             limitOf(attempt.user()).count(attempt.source());
         }
         if (!byAddress.allows(attempt.network())) {
@@ -129,17 +133,16 @@ final class Passwords {
     }
 
     private void hash(Attempt attempt, String password) {
-        long revision = security.state().revision();
         Optional<User> user = security.state().user(attempt.user());
-        if (counted.getOrDefault(attempt.fingerprint(), NOT_HASHED) == revision) {
+        List<Scram> stored = user.filter(User::enabled).map(User::passwords).orElse(List.of());
+        if (stored.equals(mismatches.get(attempt.fingerprint()))) {
             waiting.answer(attempt.fingerprint(), rejected(user));
             return;
         }
-        List<Scram> stored = user.filter(User::enabled).map(User::passwords).orElse(List.of());
         hashing.execute(() -> {
             Optional<Login> login = match(stored, password).map(right -> Login.of(user.orElseThrow(), right));
             loop.execute(() ->
-                    login.ifPresentOrElse(right -> onRight(attempt, right), () -> onWrong(attempt, revision, user)));
+                    login.ifPresentOrElse(right -> onRight(attempt, right), () -> onWrong(attempt, stored, user)));
         });
     }
 
@@ -157,8 +160,8 @@ final class Passwords {
         waiting.answer(attempt.fingerprint(), login);
     }
 
-    private void onWrong(Attempt attempt, long revision, Optional<User> user) {
-        counted.put(attempt.fingerprint(), revision);
+    private void onWrong(Attempt attempt, List<Scram> stored, Optional<User> user) {
+        mismatches.put(attempt.fingerprint(), stored);
         byAddress.count(attempt.network());
         proven.remove(attempt.fingerprint());
         waiting.answer(attempt.fingerprint(), rejected(user));

@@ -130,6 +130,7 @@ class AuthenticatorTest {
     @DisplayName("counts and hashes an outdated password once, however often a client sends it")
     void outdatedClient() {
         for (int call = 0; call < 200; call++) {
+            createUser("unrelated" + call);
             assertEquals(WRONG, login("ann", "outdated", from(HOME)));
         }
 

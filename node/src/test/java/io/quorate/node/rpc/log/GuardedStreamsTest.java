@@ -15,6 +15,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.SecurityMode;
 import io.quorate.node.login.ClientCertificate;
 import io.quorate.node.login.Origin;
+import io.quorate.node.rpc.ErrorMapping;
 import io.quorate.node.security.AccessChange;
 import io.quorate.node.security.AuditEvent;
 import io.quorate.node.security.AuditEvent.Outcome;
@@ -182,6 +183,23 @@ class GuardedStreamsTest {
         assertEquals(2, port.node.appends.size());
         assertEquals(Status.Code.UNAUTHENTICATED, anonymous.status.getCode());
         assertEquals(List.of("1 result", "1 PERMISSION_DENIED"), outcomes(lacking));
+    }
+
+    @Test
+    @DisplayName("is asked to start again at the switch to on, if it is older than its user")
+    void olderThanItsUser() {
+        change(new AccessChange.SetMode(SecurityMode.OFF, "admin"));
+        var stream = appending(as("late"), "a");
+        change(new AccessChange.CreateUser("late", true, Optional.empty(), List.of()));
+
+        change(new AccessChange.SetMode(SecurityMode.ON, "admin"));
+
+        assertEquals(
+                0,
+                ErrorMapping.refusalOf(stream.status, stream.trailers)
+                        .orElseThrow()
+                        .retryAfterMillis());
+        assertNull(appending(as("late"), "a").status);
     }
 
     @Test

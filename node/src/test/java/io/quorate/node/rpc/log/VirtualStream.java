@@ -56,6 +56,8 @@ final class VirtualStream<Q, P> extends ServerCall<Q, P> {
     /** Null while the stream is open. */
     Status status;
 
+    Metadata trailers;
+
     private final Port port;
     private final MethodDescriptor<Q, P> method;
     private final ServerCall.Listener<Q> listener;
@@ -137,6 +139,7 @@ final class VirtualStream<Q, P> extends ServerCall<Q, P> {
     @Override
     public void close(Status status, Metadata trailers) {
         this.status = status;
+        this.trailers = trailers;
         port.loop.execute(() -> listener.onComplete());
     }
 
