@@ -306,6 +306,14 @@ class UpgradeLiveTest {
 
     private void comesBackTooOld(LiveCluster.Node node) {
         node.start(released);
+        assertTrue(node.process().awaitExit(LiveCluster.START_LIMIT) != 0, node.log());
+        assertTrue(node.log().contains("written by a newer release: format version 3"), node.log());
+
+        String data = node.data().toString();
+        assertEquals(0, cluster.quorate(latest, "log", "settle", data).exitCode());
+        assertEquals(0, cluster.quorate(released, "log", "verify", data).exitCode());
+
+        node.start(released);
         String cure = "node n" + node.id() + " runs an older release: it knows features up to level 0, the cluster uses"
                 + " level 1; start it with the release that the other nodes run";
         Await.until("the old node is told why it is turned away", LiveCluster.START_LIMIT, () -> node.log()

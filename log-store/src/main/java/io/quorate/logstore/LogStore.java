@@ -1,28 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.logstore;
 
-import static java.util.Objects.requireNonNull;
-
+import io.quorate.logstore.StoreFiles.Open;
 import io.quorate.logstore.internal.format.FrameFormat;
-import io.quorate.logstore.internal.format.HardStateFile;
-import io.quorate.logstore.internal.format.SegmentExtent;
 import io.quorate.logstore.internal.format.SegmentHeader;
 import io.quorate.logstore.internal.format.SegmentList;
-import io.quorate.logstore.internal.format.SnapshotFiles;
 import io.quorate.logstore.internal.inspect.OverlayDisk;
 import io.quorate.logstore.internal.journal.JournaledLog;
-import io.quorate.logstore.internal.journal.YoungEntries;
-import io.quorate.logstore.internal.log.EntryReader;
 import io.quorate.logstore.internal.log.KnownDamage;
-import io.quorate.logstore.internal.log.PlannedCut;
-import io.quorate.logstore.internal.log.SegmentedLog;
-import io.quorate.logstore.internal.recovery.Recovery;
 import io.quorate.logstore.internal.recovery.Repair;
-import io.quorate.logstore.internal.write.Background;
-import io.quorate.logstore.internal.write.FrameWriter;
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.NoHandleException;
-import io.quorate.logstore.io.NoSpaceException;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.HardState;
@@ -35,7 +23,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The durable log and hard state of one group.
@@ -57,8 +44,8 @@ import org.jspecify.annotations.Nullable;
  * {@link #appendToJournal}. Reads see such young entries like all others. The files of a new log are made only when a
  * call needs them.
  *
- * <p>This class is the contract of the store. The work is done by {@code SegmentedLog}, {@code SnapshotFiles},
- * {@code Repair} and {@code KnownDamage}.
+ * <p>This class is the contract of the store. The work is done by {@code StoreFiles}, {@code StoreWrites},
+ * {@code StoreReads}, {@code SnapshotFiles} and {@code Repair}.
  */
 public final class LogStore implements AutoCloseable {
     /** The initial value of a digest. */
@@ -66,59 +53,18 @@ public final class LogStore implements AutoCloseable {
 
     private static final int IN_MEMORY_BUFFER_BYTES = 64 << 10;
     private static final RecoveryReport WITHOUT_FILES = new RecoveryReport(false, 0, -1, false, 0, 0, 0, 0);
-    private static final List<SegmentInfo> EMPTY_SEGMENT =
-            List.of(new SegmentInfo(1, 0, 0, 0, SegmentHeader.BYTES, Long.MIN_VALUE, false, DIGEST_OF_NOTHING));
 
     private final Disk disk;
     private final Path directory;
     private final StoreIdentity identity;
     private final LogStoreConfig config;
-    private final Executor executor;
-    private final FrameWriter writer;
     private final Journal journal;
+    private final StoreFiles files;
+    private final StoreWrites writes;
+    private final StoreReads reads;
     private final JournaledLog journaled;
-
-    /** Keeps a thread that settles young entries apart from other changes to the end of the segments. */
-    private final Object writeLock = new Object();
-
+    private final KnownDamage damage;
     private final Object snapshotLock = new Object();
-
-    /** Null while the log has no files. Replaced when the log is reopened after a reset or a repair. */
-    private volatile @Nullable Open open;
-
-    private volatile RecoveredLog recovered;
-
-    /** True while the files have changes that the journal does not know. {@link #force} ends that. */
-    private volatile boolean isAheadOfJournal;
-
-    /** See {@code Recovery.Result}. */
-    private volatile boolean isForceDeferred;
-
-    private volatile boolean isSettling;
-    private volatile boolean isClosed;
-
-    /** The fault that kept the files from being made. Later faults are kept by {@link Background}. */
-    private volatile @Nullable StorageException creationFailure;
-
-    /** True from closing the log for a reset or repair until it is open again. A shortage can delay that. */
-    private volatile boolean needsReopen;
-
-    private final KnownDamage damage = new KnownDamage();
-    private volatile boolean recycling = true;
-
-    /** The parts of the log as the last recovery opened it. */
-    private record Open(
-            Background background,
-            SegmentedLog log,
-            EntryReader reader,
-            HardStateFile hardState,
-            SnapshotFiles snapshots,
-            RecoveryReport report,
-            boolean wasIntact) {
-        SegmentExtent end() {
-            return log.segments().active().extent();
-        }
-    }
 
     private LogStore(
             Disk disk,
@@ -132,57 +78,13 @@ public final class LogStore implements AutoCloseable {
         this.directory = directory;
         this.identity = identity;
         this.config = config;
-        this.executor = executor;
-        this.writer = journal.writer();
         this.journal = journal;
-        this.journaled = journal.rounds().logOf(identity.groupId());
-        this.recovered = RecoveredLog.empty();
-        if (journaled.isOn() && journaled.young().settled().index() == 0 && Recovery.hasNoLog(disk, directory)) {
-            recovered = journaled.recoveredAfter(recovered.terms());
-        } else {
-            open = recover();
-        }
-        journaled.setSettler(this::settle);
-    }
-
-    private Open recover() throws IOException {
-        try (Disk.Hold held = disk.hold()) {
-            return open(Recovery.run(disk, directory, identity, config, writer, journaled));
-        }
-    }
-
-    private Open open(Recovery.Result result) throws IOException {
-        Background background = new Background(executor);
-        SegmentedLog log = open(result, background);
-        damage.reset(result.damage());
-        isForceDeferred = result.isForceDeferred();
-        journaled.adopt(result.hardState().state());
-        if (result.damage().isEmpty()) {
-            journaled.settledTo(log.segments().active().extent());
-            recovered = journaled.recoveredAfter(result.terms());
-        } else {
-            recovered = new RecoveredLog(journaled.state(), result.terms(), result.nextOffset());
-        }
-        return new Open(
-                background,
-                log,
-                log.reader(),
-                result.hardState(),
-                result.snapshots(),
-                result.report(),
-                result.damage().isEmpty());
-    }
-
-    private SegmentedLog open(Recovery.Result recovered, Background background) throws IOException {
-        try {
-            return new SegmentedLog(disk, directory, identity, config, background, writer, recovered);
-        } catch (IOException | RuntimeException e) {
-            // Otherwise each attempt would leak file handles, and a shortage of them would never end.
-            background.close();
-            recovered.active().close();
-            recovered.hardState().close();
-            throw e;
-        }
+        this.files = new StoreFiles(disk, directory, identity, config, executor, journal);
+        this.writes = new StoreWrites(files, journal, config);
+        this.reads = new StoreReads(files, writes);
+        this.journaled = files.journaled();
+        this.damage = files.damage();
+        journaled.setSettler(writes::settle);
     }
 
     /**
@@ -249,26 +151,17 @@ public final class LogStore implements AutoCloseable {
      * damaged, this covers only the entries before the damage, and a replica must not join its group with it.
      */
     public RecoveredLog recovered() {
-        return recovered;
+        return files.recovered();
     }
 
     /** The decisions and repairs of {@link #open}. */
     public RecoveryReport recoveryReport() {
-        return files().map(Open::report).orElse(WITHOUT_FILES);
+        return files.ifMade().map(Open::report).orElse(WITHOUT_FILES);
     }
 
     /** Sets term and vote. They are written before any later entry, and by {@link #force} at the latest. */
     public void putHardState(HardState state) {
-        checkAlive();
-        journaled.put(state);
-        if (journaled.isOn()) {
-            return;
-        }
-        isAheadOfJournal = true;
-        Open now = alive();
-        if (now.hardState().put(state)) {
-            now.hardState().mark(marks -> marks.forcedTo(now.log().durableIndex()));
-        }
+        writes.putHardState(state);
     }
 
     /** The term and vote that were put last, durable or not. */
@@ -284,36 +177,7 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if {@link #damage} is known, or is found before {@code fromIndex}; nothing is cut
      */
     public void truncateSuffix(long fromIndex) {
-        damage.checkNone();
-        checkAlive();
-        synchronized (writeLock) {
-            boolean isJournaled = journaled.isOn();
-            if (isAheadOfJournal || !isJournaled) {
-                run("truncate", now -> now.log().takeBack());
-            }
-            if (isAheadOfJournal && isJournaled) {
-                force();
-            }
-            if (isJournaled && fromIndex > journaled.young().settled().index()) {
-                journaled.cut(fromIndex);
-            } else {
-                cutSegments(fromIndex);
-            }
-        }
-    }
-
-    private void cutSegments(long fromIndex) {
-        Optional<PlannedCut> cut = look("truncate", any -> alive().log().planCut(fromIndex));
-        write("truncate", now -> {
-            forceHardState(now);
-            if (cut.isPresent()) {
-                isAheadOfJournal = true;
-                journaled.release();
-                now.log().cut(cut.get());
-            }
-            // A concurrent reader may have mistaken the removed entries for damage.
-            damage.forgetFrom(fromIndex);
-        });
+        writes.truncateSuffix(fromIndex);
     }
 
     /**
@@ -325,7 +189,7 @@ public final class LogStore implements AutoCloseable {
      * @throws IllegalStateException if there is no damage
      */
     public void cutDamage(long fromIndex) {
-        write("cut off the damage", now -> cutDamage(now, fromIndex));
+        files.write("cut off the damage", now -> cutDamage(now, fromIndex));
     }
 
     private void cutDamage(Open now, long fromIndex) throws IOException {
@@ -358,7 +222,7 @@ public final class LogStore implements AutoCloseable {
      * @throws IllegalStateException if there is no damage
      */
     public void repair(List<LogEntry> entries) {
-        write("repair", now -> {
+        files.write("repair", now -> {
             Damage found = damage.orThrow();
             applyRepair(now, found, repair -> repair.fill(found, entries));
         });
@@ -373,7 +237,7 @@ public final class LogStore implements AutoCloseable {
      */
     public List<LostEntry> lostEntries() {
         List<LostEntry> lost = new ArrayList<>();
-        run("list the lost entries", now -> lost.addAll(repairOf(now).lost(damage.orThrow())));
+        files.run("list the lost entries", now -> lost.addAll(repairOf(now).lost(damage.orThrow())));
         return lost;
     }
 
@@ -383,7 +247,7 @@ public final class LogStore implements AutoCloseable {
      * @param entries entries with the ids and offsets from {@link #lostEntries}
      */
     public void replaceLost(List<LogEntry> entries) {
-        write("replace the lost entries", now -> {
+        files.write("replace the lost entries", now -> {
             Damage found = damage.orThrow();
             applyRepair(now, found, repair -> repair.fillLost(found, entries));
         });
@@ -397,7 +261,7 @@ public final class LogStore implements AutoCloseable {
      * @param upToIndex index of the last entry that will be fetched, beyond those given here
      */
     public void repairPart(List<LogEntry> entries, long upToIndex) {
-        write("repair", now -> {
+        files.write("repair", now -> {
             Damage found = damage.orThrow();
             long known = Math.max(upToIndex, now.log().segments().active().lastIndex());
             applyRepair(now, found, repair -> {
@@ -421,45 +285,36 @@ public final class LogStore implements AutoCloseable {
      * @throws IllegalStateException if there is no damage
      */
     public void replaceSuffix(List<LogEntry> entries) {
-        write("replace the end of the log", now -> {
+        files.write("replace the end of the log", now -> {
             Damage found = damage.orThrow();
             applyRepair(now, found, repair -> {
                 repair.replaceFrom(found, entries);
                 journaled.release();
             });
             long behind = entries.get(entries.size() - 1).index() + 1;
-            Open next = alive();
+            Open next = files.alive();
             if (damage.first().isPresent()) {
                 cutDamage(next, behind);
             } else {
-                cutSegments(behind);
+                writes.cutSegments(behind);
             }
         });
     }
 
     private void applyRepair(Open now, Damage found, Repair.Mending mending) throws IOException {
-        forceHardState(now);
+        files.forceHardState(now);
         now.log().force();
         try {
             mending.apply(repairOf(now));
         } catch (NoHandleException partly) {
-            closeForReopen(now);
+            files.closeForReopen(now);
             throw partly;
         } catch (CorruptLogException earlier) {
             Optional<Damage> first = now.log().examine(earlier.file());
             damage.reset(first.isPresent() ? first : Optional.of(found));
             throw new IllegalArgumentException("earlier damage must be repaired first", earlier);
         }
-        reopen(now);
-    }
-
-    /** Brings the log's own file up to date, so that it does not depend on the journal's claim. */
-    private void forceHardState(Open now) throws IOException {
-        if (journaled.isOn()) {
-            journaled.force();
-            now.hardState().adopt(journaled.state(), journaled.young().settled().index());
-        }
-        now.hardState().force();
+        files.reopen(now);
     }
 
     private Repair repairOf(Open now) {
@@ -474,7 +329,7 @@ public final class LogStore implements AutoCloseable {
 
     /** Creates a scrub, which verifies the sealed segments. */
     public Scrub newScrub() {
-        return new Scrub(() -> aliveFiles().map(Open::log), config, damage::note);
+        return new Scrub(() -> files.aliveIfMade().map(Open::log), config, damage::note);
     }
 
     /**
@@ -485,28 +340,7 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if the log is damaged; nothing is written then
      */
     public void append(List<LogEntry> entries) {
-        damage.checkNone();
-        write("append", now -> {
-            isAheadOfJournal = true;
-            appendAfterYoung(now, entries);
-        });
-    }
-
-    private void appendAfterYoung(Open now, List<LogEntry> entries) throws IOException {
-        now.log().takeBack();
-        // Taken before the decisions are forced: the writing thread may add a term and its entries at any time.
-        List<LogEntry> all =
-                new ArrayList<>(journaled.young().from(now.end().last().index() + 1));
-        all.addAll(entries);
-        journaled.forceDecisions();
-        now.hardState().forceState();
-        try {
-            now.log().append(all);
-        } finally {
-            if (now.log().hasRefusedEntries()) {
-                isAheadOfJournal = true;
-            }
-        }
+        writes.append(entries);
     }
 
     /**
@@ -516,14 +350,12 @@ public final class LogStore implements AutoCloseable {
      * @return false if the caller must use {@link #append} instead; nothing is changed then
      */
     public boolean appendToJournal(List<LogEntry> entries) {
-        damage.checkNone();
-        checkAlive();
-        return !isAheadOfJournal && journaled.append(entries, config.segmentBytes());
+        return writes.appendToJournal(entries);
     }
 
     /** Whether {@link #append} would have to wait for another thread, which settles young entries. */
     public boolean isSettling() {
-        return isSettling;
+        return writes.isSettling();
     }
 
     /**
@@ -532,42 +364,12 @@ public final class LogStore implements AutoCloseable {
      * @throws ShortageException if disk space or file handles are short; the entries stay in the journal
      */
     public void settle() {
-        synchronized (writeLock) {
-            if (isClosed
-                    || needsReopen
-                    || damage.first().isPresent()
-                    || journaled.young().isEmpty()) {
-                return;
-            }
-            FrameWriter borrowed = journal.borrowWriter();
-            isSettling = true;
-            try {
-                run("settle the entries of the journal", now -> {
-                    now.log().useWriter(borrowed);
-                    appendAfterYoung(now, List.of());
-                    forceFiles(now);
-                });
-            } finally {
-                files().ifPresent(now -> now.log().useWriter(writer));
-                isSettling = false;
-                journal.returnWriter(borrowed);
-            }
-        }
-    }
-
-    private void settleUpTo(long index) {
-        if (index > journaled.young().settled().index()) {
-            settle();
-        }
+        writes.settle();
     }
 
     /** Makes the log's own files complete. */
     void leaveJournal() {
-        if (!journaled.young().isEmpty()) {
-            damage.checkNone();
-        }
-        settle();
-        write("write term and vote", this::forceHardState);
+        writes.leaveJournal();
     }
 
     /**
@@ -580,15 +382,7 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if the log is damaged; nothing is done then
      */
     public boolean sealActiveSegment() {
-        damage.checkNone();
-        boolean[] sealed = {false};
-        write("begin another segment", now -> {
-            isAheadOfJournal = true;
-            appendAfterYoung(now, List.of());
-            sealed[0] = now.log().sealActive();
-            forceFiles(now);
-        });
-        return sealed[0];
+        return writes.sealActiveSegment();
     }
 
     /**
@@ -599,110 +393,12 @@ public final class LogStore implements AutoCloseable {
      * @param entries must not be changed afterwards
      */
     public void expect(List<LogEntry> entries) {
-        files().ifPresent(now -> now.log().expect(entries));
+        files.ifMade().ifPresent(now -> now.log().expect(entries));
     }
 
     /** Makes everything written so far durable. The first failure is final: every later call throws as well. */
     public void force() {
-        journaled.force();
-        if (needsReopen) {
-            // Everything was forced before the log was closed.
-            return;
-        }
-        if (isAheadOfJournal) {
-            synchronized (writeLock) {
-                runWithoutHold("force", this::forceFiles);
-            }
-        }
-        checkAlive();
-    }
-
-    private void forceFiles(Open now) throws IOException {
-        now.hardState().forceState();
-        now.log().force();
-        // The end of a log that was opened with damage is not known.
-        if (!now.log().hasRefusedEntries() && now.wasIntact()) {
-            journaled.settledTo(now.end());
-            isAheadOfJournal = false;
-        }
-    }
-
-    /** Runs a change to the end of the segments. */
-    private void write(String what, Change change) {
-        synchronized (writeLock) {
-            run(what, change);
-        }
-    }
-
-    private interface Change {
-        void apply(Open now) throws IOException;
-    }
-
-    /** Opens the files of an idle log first, so that a shortage of handles cannot interrupt the change. */
-    private void run(String what, Change change) {
-        runWithoutHold(what, now -> {
-            try (Disk.Hold held = disk.hold()) {
-                if (isForceDeferred) {
-                    now.log().forceAsFound();
-                    isForceDeferred = false;
-                }
-                change.apply(now);
-            }
-        });
-    }
-
-    private void runWithoutHold(String what, Change change) {
-        Open now = alive();
-        try {
-            change.apply(now);
-        } catch (NoSpaceException e) {
-            now.log().giveUpSpare();
-            throw new DiskFullException(now.log().activePath(), "cannot " + what, e);
-        } catch (NoHandleException e) {
-            throw new TooManyOpenFilesException(now.log().activePath(), "cannot " + what, e);
-        } catch (IOException e) {
-            throw failed(new StorageException(now.log().activePath(), "cannot " + what, e));
-        } catch (StorageException e) {
-            throw failed(e);
-        }
-    }
-
-    private StorageException failed(StorageException cause) {
-        files().ifPresentOrElse(now -> now.background().fail(cause), () -> creationFailure = cause);
-        return cause;
-    }
-
-    private Optional<Open> files() {
-        return Optional.ofNullable(open);
-    }
-
-    /** Returns the files, and makes them if the log has none. */
-    private Open alive() {
-        if (needsReopen || open == null) {
-            openAgain();
-        }
-        Open now = requireNonNull(open);
-        now.background().checkAlive();
-        return now;
-    }
-
-    /** Like {@link #alive}, but makes no files. */
-    private Optional<Open> aliveFiles() {
-        checkAlive();
-        return files();
-    }
-
-    private void checkAlive() {
-        if (open != null || creationFailure != null) {
-            alive();
-        }
-    }
-
-    /** The young entries that reads may see. In a damaged log, only those that are known to continue the segments. */
-    private YoungEntries young() {
-        YoungEntries young = journaled.young();
-        Open now = open;
-        return now == null || now.wasIntact() || young.continues(now.end().last()) ? young : YoungEntries.NONE;
+        writes.force();
     }
 
     /** The directory with the log's files. */
@@ -712,24 +408,24 @@ public final class LogStore implements AutoCloseable {
 
     /** First index that is kept. */
     public long firstIndex() {
-        Open now = open;
+        Open now = files.ifMade().orElse(null);
         return now == null ? 1 : now.log().firstIndex();
     }
 
     /** Offset of the first record that is kept, or of the next record if the log has none. */
     public long firstOffset() {
-        Open now = open;
+        Open now = files.ifMade().orElse(null);
         return now == null ? 0 : now.log().segments().first().header().baseOffset();
     }
 
     /** All segments in order; there is at least one. The last includes the young entries. Any thread. */
     public List<SegmentInfo> segments() {
-        return young().addTo(files().map(now -> now.log().infos()).orElse(EMPTY_SEGMENT));
+        return reads.segments();
     }
 
     /** Whether an existing segment starts at this index. Any thread. */
     public boolean isSegmentStart(long index) {
-        Open now = open;
+        Open now = files.ifMade().orElse(null);
         if (now == null) {
             return index == 1;
         }
@@ -754,11 +450,11 @@ public final class LogStore implements AutoCloseable {
      */
     public boolean trimPrefix(long firstIndexToKeep, long firstOffsetToKeep) {
         damage.checkNone();
-        if (aliveFiles().isEmpty()) {
+        if (files.aliveIfMade().isEmpty()) {
             return false;
         }
         boolean[] trimmed = {false};
-        run("trim", now -> {
+        files.run("trim", now -> {
             synchronized (snapshotLock) {
                 SegmentList segments = now.log().segments();
                 long last = segments.first().lastIndex();
@@ -784,9 +480,9 @@ public final class LogStore implements AutoCloseable {
      *     snapshot
      */
     public void saveSnapshot(Snapshot snapshot) {
-        settleUpTo(snapshot.last().index());
+        writes.settleUpTo(snapshot.last().index());
         damage.checkNone();
-        run("save a snapshot", now -> {
+        files.run("save a snapshot", now -> {
             synchronized (snapshotLock) {
                 long newest = now.snapshots().newest();
                 long durable = now.log().durableIndex();
@@ -806,10 +502,10 @@ public final class LogStore implements AutoCloseable {
 
     /** Reads the newest intact snapshot. */
     public Optional<Snapshot> latestSnapshot() {
-        if (aliveFiles().isEmpty()) {
+        if (files.aliveIfMade().isEmpty()) {
             return Optional.empty();
         }
-        Open now = alive();
+        Open now = files.alive();
         synchronized (snapshotLock) {
             try {
                 return now.snapshots().readNewest();
@@ -827,10 +523,10 @@ public final class LogStore implements AutoCloseable {
      * that it covers. Otherwise the result is empty.
      */
     public Optional<Snapshot> snapshotUpTo(long offset) {
-        if (aliveFiles().isEmpty()) {
+        if (files.aliveIfMade().isEmpty()) {
             return Optional.empty();
         }
-        Open now = alive();
+        Open now = files.alive();
         synchronized (snapshotLock) {
             try {
                 return now.snapshots().readUpTo(offset, now.log().firstIndex() - 1);
@@ -852,14 +548,14 @@ public final class LogStore implements AutoCloseable {
     }
 
     private void reset(Snapshot snapshot, boolean lacksEntries) {
-        write("reset", now -> {
+        files.write("reset", now -> {
             long term = hardState().term();
             if (snapshot.last().term() > term) {
                 throw new IllegalArgumentException(
                         "a snapshot of entry " + snapshot.last() + ", but the hard state has term " + term);
             }
             synchronized (snapshotLock) {
-                forceHardState(now);
+                files.forceHardState(now);
                 now.snapshots().save(snapshot);
                 replace(now, snapshot.last().index() + 1, lacksEntries);
             }
@@ -891,7 +587,7 @@ public final class LogStore implements AutoCloseable {
      */
     public boolean beginBehind(Snapshot snapshot) {
         boolean[] begun = {false};
-        write("start the log after a snapshot", now -> {
+        files.write("start the log after a snapshot", now -> {
             Damage found = damage.orThrow();
             if (covers(now, snapshot, found) && continuesFrom(now, found, snapshot)) {
                 synchronized (snapshotLock) {
@@ -944,7 +640,7 @@ public final class LogStore implements AutoCloseable {
             return index == before.index() ? Optional.of(before) : Optional.empty();
         }
         try {
-            return young().read(now.reader().read(index, index, 1), index, index, 1).stream()
+            return reads.young().read(now.reader().read(index, index, 1), index, index, 1).stream()
                     .map(LogEntry::id)
                     .findFirst();
         } catch (CorruptLogException damaged) {
@@ -956,48 +652,7 @@ public final class LogStore implements AutoCloseable {
         old.hardState()
                 .mark(marks -> lacksEntries ? marks.resettingDamagedTo(firstIndex) : marks.resettingTo(firstIndex));
         old.hardState().force();
-        reopen(old);
-    }
-
-    private void reopen(Open old) throws IOException {
-        closeForReopen(old);
-        finishReopen();
-    }
-
-    /** Closes the log while no other thread uses it. The next recovery reads its new state from the disk. */
-    private void closeForReopen(Open old) throws IOException {
-        needsReopen = true;
-        old.background().close();
-        old.log().close();
-        old.hardState().close();
-    }
-
-    private void finishReopen() throws IOException {
-        Open next = recover();
-        open = next;
-        next.log().setRecycling(recycling);
-        needsReopen = false;
-    }
-
-    private void openAgain() {
-        synchronized (writeLock) {
-            if (!needsReopen && open != null) {
-                return;
-            }
-            if (isClosed || creationFailure != null) {
-                throw new StorageException(
-                        directory, isClosed ? "the store is closed" : "the store has already failed", creationFailure);
-            }
-            String what = open == null ? "cannot make the files of the log" : "cannot open the log again";
-            try {
-                finishReopen();
-            } catch (NoSpaceException | NoHandleException e) {
-                throw StorageException.of(directory, what, e);
-            } catch (IOException e) {
-                needsReopen = false;
-                throw failed(new StorageException(directory, what, e));
-            }
-        }
+        files.reopen(old);
     }
 
     /**
@@ -1007,7 +662,7 @@ public final class LogStore implements AutoCloseable {
      * @throws ShortageException if the shortage continues
      */
     public void resume() {
-        checkAlive();
+        files.checkAlive();
     }
 
     /**
@@ -1019,15 +674,7 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if an entry is damaged
      */
     public List<LogEntry> read(long fromIndex, long toIndex, int maxBytes) {
-        checkAlive();
-        // Taken first: entries that are settled meanwhile are then in this view, in the segments, or in both.
-        YoungEntries young = young();
-        boolean isYoung = fromIndex > young.settled().index()
-                && (open == null || toIndex <= young.last().index());
-        List<LogEntry> settled = isYoung && damage.first().isEmpty()
-                ? List.of()
-                : look("read from index " + fromIndex, reader -> reader.read(fromIndex, toIndex, maxBytes));
-        return young.read(settled, fromIndex, toIndex, maxBytes);
+        return reads.read(fromIndex, toIndex, maxBytes);
     }
 
     /**
@@ -1037,14 +684,7 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if an entry on the way is damaged
      */
     public List<LogEntry> entriesOfType(EntryType type, long fromIndex) {
-        YoungEntries young = young();
-        List<LogEntry> found = new ArrayList<>();
-        if (aliveFiles().isPresent()) {
-            found.addAll(look("read from index " + fromIndex, reader -> reader.entriesOfType(type, fromIndex)));
-        }
-        long next = found.isEmpty() ? fromIndex : found.get(found.size() - 1).index() + 1;
-        young.from(next).stream().filter(entry -> entry.type() == type).forEach(found::add);
-        return found;
+        return reads.entriesOfType(type, fromIndex);
     }
 
     /**
@@ -1054,8 +694,8 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if one of them is damaged
      */
     public OptionalLong digest(long fromIndex, long toIndex) {
-        settleUpTo(toIndex);
-        return look(
+        writes.settleUpTo(toIndex);
+        return files.look(
                         "read from index " + fromIndex,
                         reader -> reader.digest(fromIndex, toIndex, DIGEST_OF_NOTHING, Long.MAX_VALUE))
                 .map(part -> OptionalLong.of(part.digest()))
@@ -1069,8 +709,9 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if an entry of this part is damaged
      */
     public Optional<DigestPart> digest(long fromIndex, long toIndex, long before, int maxBytes) {
-        settleUpTo(toIndex);
-        return look("read from index " + fromIndex, reader -> reader.digest(fromIndex, toIndex, before, maxBytes));
+        writes.settleUpTo(toIndex);
+        return files.look(
+                "read from index " + fromIndex, reader -> reader.digest(fromIndex, toIndex, before, maxBytes));
     }
 
     /**
@@ -1080,14 +721,14 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if an earlier entry is damaged
      */
     public void setAside(long fromIndex, long toIndex) {
-        settleUpTo(toIndex);
-        look(
+        writes.settleUpTo(toIndex);
+        files.look(
                         "read from index " + fromIndex,
                         reader -> reader.asDamage(
                                 fromIndex,
                                 toIndex,
                                 "DIVERGED: intact entries, but the other replicas have different ones"))
-                .ifPresent(found -> damage.note(alive().log(), found));
+                .ifPresent(found -> damage.note(files.alive().log(), found));
     }
 
     /**
@@ -1098,17 +739,7 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException      if an entry on the way is damaged
      */
     public long indexOfOffset(long offset) {
-        YoungEntries young = young();
-        if (!young.isEmpty() && offset >= young.all().get(0).baseOffset() && offset < young.nextOffset()) {
-            return young.find(0, entry -> entry.nextOffset() > offset);
-        }
-        if (offset >= young.nextOffset()
-                && !young.isEmpty()
-                && files().map(now -> now.end().last().index() <= young.last().index())
-                        .orElse(true)) {
-            return young.last().index();
-        }
-        return look("look up offset " + offset, reader -> reader.indexOfOffset(offset));
+        return reads.indexOfOffset(offset);
     }
 
     /**
@@ -1131,20 +762,7 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if an entry on the way is damaged
      */
     public long indexOfTimestamp(long millis, long latestMillis, long lastIndex) {
-        if (segments().stream().anyMatch(segment -> segment.maxTimestampMillis() > latestMillis)) {
-            // Only the search in segments can weigh future timestamps against their neighbours.
-            settle();
-        }
-        YoungEntries young = young();
-        long found = aliveFiles().isEmpty()
-                ? 1
-                : look("look up time " + millis, reader -> reader.indexOfTimestamp(millis, latestMillis, lastIndex));
-        return found <= young.settled().index() ? found : young.find(found, entry -> entry.timestampMillis() >= millis);
-    }
-
-    private <T> T look(String what, KnownDamage.Look<T> look) {
-        Open now = alive();
-        return damage.look(now.log(), now.reader(), what, look);
+        return reads.indexOfTimestamp(millis, latestMillis, lastIndex);
     }
 
     /**
@@ -1152,8 +770,7 @@ public final class LogStore implements AutoCloseable {
      * Forbid it when the disk fills up: spare files are then deleted in the background. Any thread.
      */
     public void setRecycling(boolean allowed) {
-        recycling = allowed;
-        files().ifPresent(now -> now.log().setRecycling(allowed));
+        files.setRecycling(allowed);
         if (!allowed) {
             deleteSpare();
         }
@@ -1165,12 +782,12 @@ public final class LogStore implements AutoCloseable {
      */
     public void deleteSpare() {
         journal.noteDeletedRecords();
-        files().ifPresent(now -> now.background().run(now.log()::giveUpSpare));
+        files.ifMade().ifPresent(now -> now.background().run(now.log()::giveUpSpare));
     }
 
     /** How many optional background steps (zero-filling, sidecars) were skipped, usually because of a full disk. */
     public long skippedBackgroundSteps() {
-        return files().map(now -> now.background().skippedSteps()).orElse(0L);
+        return files.ifMade().map(now -> now.background().skippedSteps()).orElse(0L);
     }
 
     /**
@@ -1180,42 +797,6 @@ public final class LogStore implements AutoCloseable {
      */
     @Override
     public void close() {
-        synchronized (writeLock) {
-            if (!isClosed) {
-                journaled.setSettler(null);
-            }
-            isClosed = true;
-            if (!needsReopen) {
-                files().ifPresent(this::close);
-            }
-        }
-    }
-
-    private void close(Open now) {
-        now.background().close();
-        try {
-            if (now.background().isAlive()) {
-                if (!journaled.isOn()) {
-                    now.hardState().mark(marks -> marks.forcedTo(now.log().durableIndex()));
-                    now.hardState().force();
-                }
-                now.log().finish();
-            }
-        } catch (NoHandleException shortage) {
-            // The marks of an idle log may stay behind, as they do after a crash.
-        } catch (IOException e) {
-            throw new StorageException(now.log().activePath(), "cannot mark the entries as durable", e);
-        } finally {
-            closeFiles(now);
-        }
-    }
-
-    private static void closeFiles(Open now) {
-        try {
-            now.log().close();
-            now.hardState().close();
-        } catch (IOException e) {
-            throw new StorageException(now.log().activePath(), "cannot close", e);
-        }
+        files.close();
     }
 }

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.logstore;
+
+import io.quorate.logstore.StoreFiles.Open;
+import io.quorate.logstore.internal.journal.JournaledLog;
+import io.quorate.logstore.internal.log.KnownDamage;
+import io.quorate.logstore.internal.log.PlannedCut;
+import io.quorate.logstore.internal.write.FrameWriter;
+import io.quorate.raft.log.HardState;
+import io.quorate.raft.log.LogEntry;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Changes the end of a {@link LogStore}, in the journal or in the segments. It keeps two rules between them:
+ *
+ * <ol>
+ *   <li>Terms, votes and cuts are durable in the journal before a later entry is written to a segment.
+ *   <li>The journal durably gives up its claim on the segments before they are cut.
+ * </ol>
+ *
+ * <p>Any thread may settle. All other calls come from the writing thread.
+ */
+final class StoreWrites {
+    private final StoreFiles files;
+    private final Journal journal;
+    private final LogStoreConfig config;
+    private final JournaledLog journaled;
+    private final KnownDamage damage;
+
+    /** True while the files have changes that the journal does not know. {@link #force} ends that. */
+    private volatile boolean isAheadOfJournal;
+
+    private volatile boolean isSettling;
+
+    StoreWrites(StoreFiles files, Journal journal, LogStoreConfig config) {
+        this.files = files;
+        this.journal = journal;
+        this.config = config;
+        this.journaled = files.journaled();
+        this.damage = files.damage();
+    }
+
+    void putHardState(HardState state) {
+        files.checkAlive();
+        journaled.put(state);
+        if (journaled.isOn()) {
+            return;
+        }
+        isAheadOfJournal = true;
+        Open now = files.alive();
+        if (now.hardState().put(state)) {
+            now.hardState().mark(marks -> marks.forcedTo(now.log().durableIndex()));
+        }
+    }
+
+    boolean appendToJournal(List<LogEntry> entries) {
+        damage.checkNone();
+        files.checkAlive();
+        return !isAheadOfJournal && journaled.append(entries, config.segmentBytes());
+    }
+
+    void append(List<LogEntry> entries) {
+        damage.checkNone();
+        files.write("append", now -> {
+            isAheadOfJournal = true;
+            appendAfterYoung(now, entries);
+        });
+    }
+
+    private void appendAfterYoung(Open now, List<LogEntry> entries) throws IOException {
+        now.log().takeBack();
+        // Taken before the decisions are forced: the writing thread may add a term and its entries at any time.
+        List<LogEntry> all =
+                new ArrayList<>(journaled.young().from(now.end().last().index() + 1));
+        all.addAll(entries);
+        journaled.forceDecisions();
+        now.hardState().forceState();
+        try {
+            now.log().append(all);
+        } finally {
+            if (now.log().hasRefusedEntries()) {
+                isAheadOfJournal = true;
+            }
+        }
+    }
+
+    void truncateSuffix(long fromIndex) {
+        damage.checkNone();
+        files.checkAlive();
+        synchronized (files.writeLock()) {
+            boolean isJournaled = journaled.isOn();
+            if (isAheadOfJournal || !isJournaled) {
+                files.run("truncate", now -> now.log().takeBack());
+            }
+            if (isAheadOfJournal && isJournaled) {
+                force();
+            }
+            if (isJournaled && fromIndex > journaled.young().settled().index()) {
+                journaled.cut(fromIndex);
+            } else {
+                cutSegments(fromIndex);
+            }
+        }
+    }
+
+    void cutSegments(long fromIndex) {
+        Optional<PlannedCut> cut =
+                files.look("truncate", any -> files.alive().log().planCut(fromIndex));
+        files.write("truncate", now -> {
+            files.forceHardState(now);
+            if (cut.isPresent()) {
+                isAheadOfJournal = true;
+                journaled.release();
+                now.log().cut(cut.get());
+            }
+            // A concurrent reader may have mistaken the removed entries for damage.
+            damage.forgetFrom(fromIndex);
+        });
+    }
+
+    boolean sealActiveSegment() {
+        damage.checkNone();
+        boolean[] sealed = {false};
+        files.write("begin another segment", now -> {
+            isAheadOfJournal = true;
+            appendAfterYoung(now, List.of());
+            sealed[0] = now.log().sealActive();
+            forceFiles(now);
+        });
+        return sealed[0];
+    }
+
+    void force() {
+        journaled.force();
+        if (files.needsReopen()) {
+            // Everything was forced before the log was closed.
+            return;
+        }
+        if (isAheadOfJournal) {
+            synchronized (files.writeLock()) {
+                files.runWithoutHold("force", this::forceFiles);
+            }
+        }
+        files.checkAlive();
+    }
+
+    private void forceFiles(Open now) throws IOException {
+        now.hardState().forceState();
+        now.log().force();
+        // The end of a log that was opened with damage is not known.
+        if (!now.log().hasRefusedEntries() && now.wasIntact()) {
+            journaled.settledTo(now.end());
+            isAheadOfJournal = false;
+        }
+    }
+
+    boolean isSettling() {
+        return isSettling;
+    }
+
+    void settle() {
+        synchronized (files.writeLock()) {
+            if (files.isClosed()
+                    || files.needsReopen()
+                    || damage.first().isPresent()
+                    || journaled.young().isEmpty()) {
+                return;
+            }
+            FrameWriter borrowed = journal.borrowWriter();
+            isSettling = true;
+            try {
+                files.run("settle the entries of the journal", now -> {
+                    now.log().useWriter(borrowed);
+                    appendAfterYoung(now, List.of());
+                    forceFiles(now);
+                });
+            } finally {
+                files.ifMade().ifPresent(now -> now.log().useWriter(journal.writer()));
+                isSettling = false;
+                journal.returnWriter(borrowed);
+            }
+        }
+    }
+
+    void settleUpTo(long index) {
+        if (index > journaled.young().settled().index()) {
+            settle();
+        }
+    }
+
+    void leaveJournal() {
+        if (!journaled.young().isEmpty()) {
+            damage.checkNone();
+        }
+        settle();
+        files.write("write term and vote", files::forceHardState);
+    }
+}
