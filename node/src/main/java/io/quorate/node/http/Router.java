@@ -13,6 +13,10 @@ import io.quorate.node.http.json.JsonOutput;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.SecurityMode;
+import io.quorate.v1.SecurityServiceGrpc;
+import io.quorate.v1.WhoAmIRequest;
+import io.quorate.v1.WhoAmIResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -132,12 +136,23 @@ final class Router {
         }
     }
 
-    /** A page needs the right to describe the cluster. The node decides that for the cheapest call with the same rule. */
+    /**
+     * A page needs the right to describe the cluster. The node decides and audits that for ListEvents, the cheapest call
+     * with this rule. The mode is asked first, because a node that is not admitted has metrics but lists no events.
+     */
     private void ifPermitted(Exchange exchange, Runnable show) {
+        NodeCalls calls = new NodeCalls(backend, exchange);
         ListEventsRequest probe =
                 ListEventsRequest.newBuilder().setRecentOnly(true).setLimit(1).build();
-        new NodeCalls(backend, exchange)
-                .ask(ClusterServiceGrpc.getListEventsMethod(), probe, permitted -> show.run(), exchange::refuse);
+        Consumer<WhoAmIResponse> onCaller = caller -> {
+            if (caller.getMode() == SecurityMode.SECURITY_MODE_OFF) {
+                show.run();
+            } else {
+                calls.ask(ClusterServiceGrpc.getListEventsMethod(), probe, permitted -> show.run(), exchange::refuse);
+            }
+        };
+        calls.ask(
+                SecurityServiceGrpc.getWhoAmIMethod(), WhoAmIRequest.getDefaultInstance(), onCaller, exchange::refuse);
     }
 
     private void showHealth(Exchange exchange, String service, String otherwise) {

@@ -181,15 +181,15 @@ class HttpsTest {
             Iterator<String> byCertificate =
                     changing.visitor("", changing.ca.issueUser("admin")).follow(PARTITION + "/follow");
             skipTo(byCertificate, "watermarks");
+            Iterator<String> bystander = byPassword.follow(PARTITION + "/follow");
 
             CertificateAuthority next = CertificateAuthority.create("secure");
             next.own().write(other.resolve("ca.crt"), other.resolve("ca.key"));
             next.issueNode(1, List.of("127.0.0.1")).write(other.resolve("node.crt"), other.resolve("node.key"));
 
             assertThrows(UncheckedIOException.class, () -> skipTo(byCertificate, "no such line"));
-            // This client trusts only the old authority, so it succeeds only on its old connection.
-            byPassword.post(PARTITION + "/records", RECORD);
-            assertThrows(IOException.class, () -> changing.visitor("").get("/health"));
+            changing.visitor(basic("admin", PASSWORD)).post(PARTITION + "/records", RECORD);
+            skipTo(bystander, "hello");
         }
     }
 
@@ -211,6 +211,6 @@ class HttpsTest {
 
     /** A stream has a sign of life every two seconds, so the count of lines limits the wait. */
     private static void skipTo(Iterator<String> lines, String text) {
-        assertTrue(Stream.generate(lines::next).limit(60).anyMatch(line -> line.contains(text)), text);
+        assertTrue(Stream.generate(lines::next).limit(30).anyMatch(line -> line.contains(text)), text);
     }
 }

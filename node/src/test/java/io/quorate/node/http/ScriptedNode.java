@@ -18,8 +18,9 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.rpc.ErrorMapping;
 import io.quorate.node.server.NettyEventLoop;
-import io.quorate.v1.ListEventsRequest;
-import io.quorate.v1.ListEventsResponse;
+import io.quorate.v1.SecurityMode;
+import io.quorate.v1.WhoAmIRequest;
+import io.quorate.v1.WhoAmIResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -172,9 +173,11 @@ final class ScriptedNode implements Backend, AutoCloseable {
 
         @Override
         public void halfClose() {
-            if (request instanceof ListEventsRequest) {
+            if (request instanceof WhoAmIRequest) {
                 // Everybody may see the pages.
-                respond(ListEventsResponse.getDefaultInstance());
+                respond(WhoAmIResponse.newBuilder()
+                        .setMode(SecurityMode.SECURITY_MODE_OFF)
+                        .build());
             } else {
                 calls.add(this);
             }

@@ -10,6 +10,7 @@ import io.quorate.node.server.QuorateServer;
 import io.quorate.node.server.ServerOptions;
 import io.quorate.wire.tls.CertificateAuthority;
 import io.quorate.wire.tls.CertifiedKey;
+import io.quorate.wire.tls.Pem;
 import io.quorate.wire.tls.Trust;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -37,9 +38,11 @@ final class SecuredNode implements AutoCloseable {
 
     final CertificateAuthority ca = CertificateAuthority.create("secure");
     final QuorateServer server;
+    private final Path caFile;
 
     SecuredNode(Path directory, String tlsMode) throws Exception {
-        ca.own().write(directory.resolve("ca.crt"), directory.resolve("ca.key"));
+        caFile = directory.resolve("ca.crt");
+        ca.own().write(caFile, directory.resolve("ca.key"));
         ca.issueNode(1, List.of("127.0.0.1")).write(directory.resolve("node.crt"), directory.resolve("node.key"));
         List<String> settings = List.of(
                 "cluster.id=secure",
@@ -49,7 +52,7 @@ final class SecuredNode implements AutoCloseable {
                 "metrics.listen=127.0.0.1:7700",
                 "data.dir=" + directory.resolve("data"),
                 "tls.mode=" + tlsMode,
-                "tls.ca_file=" + directory.resolve("ca.crt"),
+                "tls.ca_file=" + caFile,
                 "tls.cert_file=" + directory.resolve("node.crt"),
                 "tls.key_file=" + directory.resolve("node.key"),
                 "auth.admin_file=" + Files.writeString(directory.resolve("admin"), "admin:" + PASSWORD));
@@ -68,7 +71,7 @@ final class SecuredNode implements AutoCloseable {
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(
                 Stream.of(certificate).map(CertifiedKey::keyManager).toArray(KeyManager[]::new),
-                new TrustManager[] {Trust.of(ca.own().chain())},
+                new TrustManager[] {Trust.of(Pem.certificates(caFile))},
                 null);
         HttpClient client = HttpClient.newBuilder()
                 .sslContext(context)

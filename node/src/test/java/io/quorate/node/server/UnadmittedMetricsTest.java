@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@DisplayName("A node without security that waits for the other nodes")
+@Timeout(60)
+class UnadmittedMetricsTest {
+    @Test
+    @DisplayName("serves its metrics")
+    void metrics(@TempDir Path directory) throws Exception {
+        try (ServerCluster cluster = new ServerCluster(directory, 3).withMetrics()) {
+            URI address = URI.create(
+                    "http://127.0.0.1:" + cluster.start(1).metricsPort().orElseThrow() + "/metrics");
+
+            HttpResponse<String> response = HttpClient.newHttpClient()
+                    .send(HttpRequest.newBuilder(address).build(), HttpResponse.BodyHandlers.ofString());
+
+            assertEquals(200, response.statusCode(), response.body());
+        }
+    }
+}
