@@ -45,6 +45,7 @@ class GuidesTest {
             "docs/errors.md",
             "docs/metrics.md",
             "docs/time.md",
+            "docs/tls.md",
             "docs/operations.md",
             "README.md");
 
