@@ -8,6 +8,7 @@ import io.quorate.node.feature.Feature;
 import io.quorate.node.replica.Replica;
 import io.quorate.node.security.AccessChange;
 import io.quorate.raft.log.NodeId;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -19,8 +20,11 @@ final class AccessConditions {
     private final Replica replica;
     private final Peers peers;
 
-    /** A log that reaches this index shows that security is in use. 0 while it is not. */
-    private long inUseAtIndex;
+    /**
+     * The first entry that this node's log got after security came into use; 0 while it is not in use. A follower acts on
+     * the users only once it knows that they are committed, and the request with this entry tells it so.
+     */
+    private long proofIndex;
 
     AccessConditions(MetadataStateMachine registry, Replica replica, Peers peers) {
         this.registry = registry;
@@ -28,12 +32,19 @@ final class AccessConditions {
         this.peers = peers;
     }
 
-    void onApplied(long appliedIndex) {
+    void onApplied() {
         if (!registry.access().isInUse()) {
-            inUseAtIndex = 0;
-        } else if (inUseAtIndex == 0) {
-            inUseAtIndex = appliedIndex;
+            proofIndex = 0;
+        } else if (proofIndex == 0) {
+            proofIndex = replica.core().lastIndex() + 1;
         }
+    }
+
+    /** Returns a change without effect, if the log needs another entry before security can be switched on. */
+    Optional<AccessChange> missingProof() {
+        return registry.access().mode() != SecurityMode.ON && replica.core().lastIndex() < proofIndex
+                ? Optional.of(new AccessChange.RemoveRules(List.of()))
+                : Optional.empty();
     }
 
     Optional<Refusal> whyNotNow(AccessChange change) {
@@ -61,8 +72,10 @@ final class AccessConditions {
         Stream<Refusal> absent = members()
                 .filter(node -> !peers.isUp(node))
                 .map(node -> mayStayOpen(node.value(), "is not in contact", "start it or remove it"));
+        // An earlier leader may have sent its entries before the users were committed.
+        long needed = proofIndex == 0 ? 0 : Math.max(proofIndex, replica.core().leadershipStartIndex());
         Stream<Refusal> behind = replica.view(0).followers().stream()
-                .filter(follower -> follower.matchIndex() < inUseAtIndex)
+                .filter(follower -> follower.matchIndex() < needed)
                 .map(follower -> mayStayOpen(follower.nodeId(), "has not stored the users", "let it catch up")
                         .retryAfter(RETRY_MILLIS));
         return Stream.concat(absent, behind).findFirst();

@@ -317,6 +317,7 @@ public final class MetadataService implements ReplicaListener {
     public void keepUp() {
         if (replica.isReadyLeader()) {
             reconciler.run();
+            accessConditions.missingProof().ifPresent(proof -> changeAccess(proof, outcome -> {}));
         }
     }
 
@@ -478,7 +479,7 @@ public final class MetadataService implements ReplicaListener {
     @Override
     public void onApplied(long appliedIndex) {
         hasApplied = true;
-        accessConditions.onApplied(appliedIndex);
+        accessConditions.onApplied();
         noteRecovery();
         listener.onRegistryChanged();
         List<Runnable> due = List.copyOf(answers);

@@ -18,7 +18,9 @@ import io.quorate.node.api.SecurityMode;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.security.AccessChange;
 import io.quorate.node.security.SecuritySetup;
+import io.quorate.raft.message.AppendAccepted;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -96,6 +98,44 @@ class ClosingTest {
     }
 
     @Test
+    @DisplayName("waits for a node that has stored the first user, but was cut off before it heard of the commit")
+    void storedButNotApplied() {
+        startOpen(SecuritySetup.NONE);
+        cluster.run(1_000);
+        VirtualNode absent = follower(cluster);
+        AtomicBoolean stored = new AtomicBoolean();
+        cluster.network().tap((from, message) -> {
+            if (from.equals(absent.id())
+                    && message instanceof PeerMessage.ForGroup raft
+                    && raft.message() instanceof AppendAccepted) {
+                stored.set(true);
+            }
+        });
+        PeerMessage noise = new PeerMessage.ForGroup(Long.MAX_VALUE, new AppendAccepted(0, 0));
+        cluster.network().speak((from, to, message) -> stored.get() && to.equals(absent.id()) ? noise : message);
+        change(cluster, administrator("root")).value();
+        cluster.run(100);
+        assertFalse(security(absent).state().isInUse());
+
+        assertTrue(change(cluster, new AccessChange.SetMode(SecurityMode.ON, "root"))
+                .isRefused());
+    }
+
+    @Test
+    @DisplayName("can be closed after all nodes were restarted with their users")
+    void restartedBeforeClosing() {
+        startOpen(SecuritySetup.NONE);
+        change(cluster, administrator("root")).value();
+        cluster.run(1_000);
+        cluster.all().forEach(VirtualNode::kill);
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+        cluster.run(100);
+
+        change(cluster, new AccessChange.SetMode(SecurityMode.ON, "root")).value();
+    }
+
+    @Test
     @DisplayName("reports its exposure until it requires both logins and TLS")
     void exposure() {
         startOpen(SecuredCluster.withTls("prefer"));
@@ -104,6 +144,7 @@ class ClosingTest {
         assertEquals(2, node.api().view().security().warnings().size());
 
         change(cluster, administrator("root")).value();
+        cluster.run(100);
         change(cluster, new AccessChange.SetMode(SecurityMode.ON, "root")).value();
         assertFalse(node.api().view().security().exposedWithoutLogin());
         assertTrue(node.api().view().security().warnings().get(0).contains("accepts plain text"));
