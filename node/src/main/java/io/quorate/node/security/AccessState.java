@@ -195,11 +195,13 @@ public final class AccessState {
         if (hasHadUser()) {
             return changed(0);
         }
-        // These rules were made without a login. They could shut the administrator out.
+        // These rules were made without a login. They could shut the administrator out, or give all users any right.
         rules.of(User.EVERY).stream()
-                .filter(rule -> rule.deny() && rule.resource().equals(Resource.CLUSTER))
+                .filter(rule ->
+                        first.closes() || (rule.deny() && rule.resource().equals(Resource.CLUSTER)))
                 .forEach(rules::remove);
         if (first.closes()) {
+            quotas.clear();
             mode = SecurityMode.ON;
         }
         return create(new AccessChange.CreateUser(first.user(), true, Optional.of(first.password()), List.of()));

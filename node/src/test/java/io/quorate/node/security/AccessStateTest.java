@@ -186,6 +186,17 @@ class AccessStateTest {
     }
 
     @Test
+    @DisplayName("keep no rule or quota of a stranger when the first administrator closes the cluster")
+    void bootstrapsClean() {
+        given(add("allow * ALTER CLUSTER", "deny * READ TOPIC @audit"), quota("*", 1, 1, 1, 1));
+
+        given(new AccessChange.Bootstrap("root", password("a"), true));
+
+        assertEquals(List.of(), state.rules());
+        assertTrue(state.quotas().isEmpty());
+    }
+
+    @Test
     @DisplayName("fill a user's quota from the default, which spares administrators")
     void quotas() {
         given(
