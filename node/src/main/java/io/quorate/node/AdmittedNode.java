@@ -400,9 +400,9 @@ final class AdmittedNode {
         });
     }
 
-    /** Hands over this node's leaderships. */
+    /** Hands over this node's leaderships and audit events. */
     void leave(Runnable onLeft) {
-        balancer.leave(onLeft);
+        balancer.leave(() -> duties.leave(onLeft));
     }
 
     /** Closes all replicas, because the data directory is outdated. */

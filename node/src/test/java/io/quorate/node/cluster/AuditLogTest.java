@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -94,6 +95,55 @@ class AuditLogTest {
         listed.add("1");
         assertEquals(listed, read(REFUSALS, "Read", "count"));
         assertEquals(List.of("800"), read(REFUSALS, "Other", "count"));
+    }
+
+    @Test
+    @DisplayName("stores an ordinary user's flood of actions with the refusals, so that older actions stay")
+    void floodOfActions() throws Exception {
+        Security node = security(cluster.node(1));
+        // A record then has a little over 4 KiB.
+        String detail = "x".repeat(3_975);
+        for (int i = 0; i < 70; i++) {
+            node.audit(new AuditEvent(AuditEvent.Outcome.DONE, "ada", "192.0.2.1", "Trim", "orders", detail));
+            node.audit(action(detail));
+        }
+        node.audit(new AuditEvent(AuditEvent.Outcome.DONE, "bob", "192.0.2.1", "CreateToken", "", ""));
+
+        assertEquals(64, read(ACTIONS, "Trim", "user").size());
+        assertEquals(Collections.nCopies(6, "done"), read(REFUSALS, "Trim", "outcome"));
+        assertEquals(70, read(ACTIONS, "DeleteTopic", "user").size());
+        assertEquals(List.of("bob"), read(ACTIONS, "CreateToken", "user"));
+    }
+
+    @Test
+    @DisplayName("gets the last events of a node that is stopped")
+    void stopped() throws Exception {
+        cluster.run(2_000);
+        VirtualNode node = follower(cluster);
+        security(node).audit(refusal("192.0.2.1", "earlier"));
+        cluster.run(300);
+        security(node).audit(refusal("192.0.2.1", "last"));
+
+        stop(node);
+
+        assertEquals(List.of("earlier", "last"), read(REFUSALS, "Read", "resource"));
+    }
+
+    @Test
+    @DisplayName("does not keep a node from stopping while it is unavailable")
+    void stoppedWhileCutOff() {
+        VirtualNode node = follower(cluster);
+        cluster.network().isolate(node.id());
+        security(node).audit(action(""));
+
+        stop(node);
+    }
+
+    private void stop(VirtualNode node) {
+        AtomicBoolean stopped = new AtomicBoolean();
+        node.stop(() -> stopped.set(true));
+        cluster.await("the node to stop", stopped::get);
+        node.kill();
     }
 
     @Test

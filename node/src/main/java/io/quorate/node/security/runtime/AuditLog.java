@@ -13,6 +13,8 @@ import io.quorate.node.metadata.Outcome;
 import io.quorate.node.metadata.TopicState;
 import io.quorate.node.replica.ReplicaContext;
 import io.quorate.node.security.AuditEvent;
+import io.quorate.node.security.Operation;
+import io.quorate.node.security.Resource;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
@@ -25,7 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Brings a node's audit events into the internal topic. Actions and refusals have a partition each, so a flood of
- * refusals cannot push an action out of the log.
+ * refusals cannot push an action out of the log. An ordinary user's flood of actions goes with the refusals.
  *
  * <p>One batch per partition is under way, and is repeated until it is stored. Each batch has a producer id of its own,
  * so the partition drops the repetitions. Event loop only.
@@ -36,6 +38,8 @@ final class AuditLog {
     private static final TopicSettings RETENTION = new TopicSettings(0, TimeUnit.DAYS.toMillis(90), 256 << 20);
     private static final long REPEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long SUM_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long FLUSH_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long FLUSH_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** @param trouble why a batch has waited for long; empty if none has */
@@ -69,6 +73,7 @@ final class AuditLog {
     private final List<Outbox> outboxes;
 
     private final RefusalSums sums = new RefusalSums();
+    private final ActionShares shares;
     private long summedNanos;
     private boolean creating;
 
@@ -83,6 +88,7 @@ final class AuditLog {
         actions = new Outbox(node.self());
         refusals = new Outbox(node.self());
         outboxes = List.of(actions, refusals);
+        shares = new ActionShares(now());
         summedNanos = now() - SUM_NANOS;
     }
 
@@ -96,10 +102,34 @@ final class AuditLog {
             sums.add(event, node.time().millis());
             return false;
         }
-        String json = actions.queue.add(event, node.time().millis(), 1);
+        boolean floods = shares.isUsedUp(event.user(), now()) && !isTrusted(event.user());
+        String json = (floods ? refusals : actions).queue.add(event, node.time().millis(), 1);
+        shares.count(event.user(), json.length());
         // This line remains if the node dies before the topic has the event.
         LOG.info("audit: {}", json);
         return true;
+    }
+
+    private boolean isTrusted(String user) {
+        return metadata.registry()
+                .access()
+                .decide(user, Operation.ALTER, Resource.CLUSTER)
+                .allowed();
+    }
+
+    /** Sends all events now. Goes on when they are stored, or after a second. */
+    void flush(Runnable then) {
+        sums.moveTo(refusals.queue);
+        awaitStored(now() + FLUSH_NANOS, then);
+    }
+
+    private void awaitStored(long deadlineNanos, Runnable then) {
+        if (backlog().waiting() == 0 || now() - deadlineNanos >= 0) {
+            then.run();
+        } else {
+            shipAll();
+            node.loop().schedule(FLUSH_STEP_NANOS, () -> awaitStored(deadlineNanos, then));
+        }
     }
 
     /** Call it several times a second. */
@@ -111,6 +141,10 @@ final class AuditLog {
         if (topic().isEmpty()) {
             createTopic();
         }
+        shipAll();
+    }
+
+    private void shipAll() {
         for (int partition = 0; partition < outboxes.size(); partition++) {
             ship(partition);
         }

@@ -152,6 +152,15 @@ public final class SecurityDuties {
         return true;
     }
 
+    /** Tries to store the waiting audit events before the node stops. */
+    public void leave(Runnable onLeft) {
+        if (isAudited()) {
+            node.loop().execute(() -> audit.flush(onLeft));
+        } else {
+            onLeft.run();
+        }
+    }
+
     public void stop() {
         stopped = true;
         timer.cancel();
