@@ -23,7 +23,7 @@ final class SecretFile {
     static String read(Path file) {
         List<String> lines = decode(file, bytesOf(file))
                 .lines()
-                .filter(line -> !line.isEmpty())
+                .filter(line -> !line.isBlank())
                 .toList();
         if (lines.size() != 1) {
             throw unusable(file, lines.isEmpty() ? "is empty" : "has " + lines.size() + " lines");

@@ -33,7 +33,7 @@ class CredentialsTest {
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
     @DisplayName("are read without the byte order mark and line end of an editor, but with their spaces:")
     void encodings(String charset) throws IOException {
-        Path file = Files.write(directory.resolve("secret"), "\uFEFF pä:ss \r\n\r\n".getBytes(charset));
+        Path file = Files.write(directory.resolve("secret"), "\uFEFF pä:ss \r\n \t\r\n".getBytes(charset));
 
         assertEquals(" pä:ss ", Credentials.secretIn(file));
     }

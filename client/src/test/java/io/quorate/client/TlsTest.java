@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -19,9 +20,12 @@ import io.quorate.client.fake.FakeNode;
 import io.quorate.wire.tls.CertificateAuthority;
 import io.quorate.wire.tls.CertifiedKey;
 import io.quorate.wire.tls.Pem;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -166,6 +170,19 @@ class TlsTest extends ProducerFixture {
         failsWith(
                 "not fit for a server",
                 nodesWith(AUTHORITY.issueUser("localhost")).withTls(tls.withServerName("localhost")));
+    }
+
+    @Test
+    @DisplayName("does not take a user's certificate for a node's, even if its authority allows it for servers")
+    void userWithServerPurpose() throws Exception {
+        CertifiedKey node = AUTHORITY.issueNode(1, LOOPBACK);
+        String renamed = new String(node.certificate().getEncoded(), ISO_8859_1).replace(":node:", ":user:");
+        X509Certificate user = (X509Certificate) CertificateFactory.getInstance("X.509")
+                .generateCertificate(new ByteArrayInputStream(renamed.getBytes(ISO_8859_1)));
+        // A certificate that is trusted itself needs no valid signature.
+        Pem.write(directory.resolve("ca.crt"), List.of(user));
+
+        failsWith("is that of a user: urn:quorate:ours:user:1", nodesWith(new CertifiedKey(node.key(), List.of(user))));
     }
 
     @Test

@@ -44,6 +44,12 @@ public final class Identities {
         return nameIn(certificate, cluster, "user:");
     }
 
+    /** Whether the certificate names a user of some cluster, and no node. */
+    public static boolean isOnlyUser(X509Certificate certificate) {
+        List<String> uris = urisOf(certificate, PREFIX);
+        return !uris.isEmpty() && uris.stream().allMatch(uri -> uri.matches(PREFIX + "[^:]+:user:.*"));
+    }
+
     /** Lists the certificate's names for a message, as short and printable text. */
     public static String describe(X509Certificate certificate) {
         String names = String.join(" and ", urisOf(certificate, PREFIX)).replaceAll("[^ -~]", "?");

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.net;
 
+import io.quorate.wire.tls.Identities;
 import io.quorate.wire.tls.Trust;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -27,7 +28,7 @@ final class NodeTrust extends X509ExtendedTrustManager {
     static final class Rejection extends CertificateException {
         private static final long serialVersionUID = 1L;
 
-        private Rejection(String message, CertificateException cause) {
+        private Rejection(String message, @Nullable CertificateException cause) {
             super(message, cause);
         }
     }
@@ -64,12 +65,24 @@ final class NodeTrust extends X509ExtendedTrustManager {
         } catch (CertificateException e) {
             throw new Rejection("the node's certificate " + problem(chain, authType, engine.getPeerHost()), e);
         }
+        rejectUser(chain[0]);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
         jdk.checkServerTrusted(chain, authType, socket);
+        rejectUser(chain[0]);
+    }
+
+    /** Many authorities allow every certificate for servers. Its user could then collect the passwords of others. */
+    private static void rejectUser(X509Certificate certificate) throws Rejection {
+        if (Identities.isOnlyUser(certificate)) {
+            throw new Rejection(
+                    "the node's certificate is that of a user: " + Identities.describe(certificate)
+                            + "; check the address",
+                    null);
+        }
     }
 
     @Override
