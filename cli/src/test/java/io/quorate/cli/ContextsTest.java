@@ -19,6 +19,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A context")
 class ContextsTest {
@@ -61,8 +64,14 @@ class ContextsTest {
     @DisplayName("gives its login to other addresses only if the command names it")
     void otherAddresses() throws Exception {
         assertEquals(Set.of("user", "password-file"), settings("b", null));
-        assertEquals(Set.of(), settings("b,elsewhere", null));
+        assertEquals(Set.of(), settings("elsewhere", null));
         assertEquals(Set.of("user", "password-file"), settings("elsewhere", "prod"));
+    }
+
+    @Test
+    @DisplayName("keeps its TLS if only some of the given addresses are its own")
+    void partlyOtherAddresses() {
+        assertEquals(Set.of("tls"), settings("b,elsewhere", null));
     }
 
     @Test
@@ -85,13 +94,28 @@ class ContextsTest {
         assertEquals(4, run("context use prod").exitCode());
     }
 
-    @Test
-    @DisplayName("with a misspelt setting is refused, since it might lead to plain text")
-    void misspelt() throws Exception {
-        Files.writeString(
-                directory.resolve("contexts.json"),
-                "\uFEFF{\"contexts\": {\"x\": {\"bootstrap\": \"a\", \"ca_file\": \"ca.crt\"}}}");
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "{'contexts': {'x': {'bootstrap': 'a', 'ca_file': 'ca.crt'}}} | x has the unknown settings [ca_file]",
+                "{'contexts': {'x': {'bootstrap': 'a', 'ca-file': ''}}} | ca-file is empty",
+                "{'Current': 'x', 'contexts': {'x': {'bootstrap': 'a'}}} | it has the unknown settings [Current]"
+            })
+    @DisplayName("with a misspelt or empty setting is refused, since it might lead to plain text:")
+    void misspelt(String json, String problem) throws Exception {
+        Files.writeString(directory.resolve("contexts.json"), "\uFEFF" + json.replace('\'', '"'));
 
-        assertTrue(run("context list").err().contains("x has the unknown settings [ca_file]"));
+        assertTrue(run("context list").err().contains(problem));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ISO-8859-1", "UTF-16"})
+    @DisplayName("in another encoding is refused, so that no change saves garbled paths:")
+    void encoding(String charset) throws Exception {
+        Path file = directory.resolve("contexts.json");
+        Files.write(file, Files.readString(file).replace("alice", "jürgen").getBytes(charset));
+
+        assertTrue(run("context use --none").err().contains("is not UTF-8"));
     }
 }

@@ -49,8 +49,6 @@ class SecurityVerbsTest {
                 .write(certs.resolve("node-1.crt"), certs.resolve("node-1.key"));
         Files.writeString(directory.resolve("admin"), PASSWORD + "\r\n");
         nodeVariables = Map.of(
-                "QUORATE_TLS_MODE",
-                "require",
                 "QUORATE_TLS_CA_FILE",
                 directory + "/certs/ca.crt",
                 "QUORATE_TLS_CERT_FILE",
@@ -193,6 +191,19 @@ class SecurityVerbsTest {
     }
 
     @Test
+    @DisplayName("a verb that asks each node waits for the quota of its user")
+    void probeWithQuota() throws Exception {
+        String dave = newUser("dave");
+        ok("acl add dave --allow describe --cluster");
+        ok("quota set dave --requests 1");
+        try {
+            ok("events" + dave);
+        } finally {
+            ok("user remove dave");
+        }
+    }
+
+    @Test
     @DisplayName("the mode changes, and a rule that is not enforced comes with a note")
     void modes() throws Exception {
         ok("security observe");
@@ -231,6 +242,9 @@ class SecurityVerbsTest {
         "topic list --ca-file admin, is not PEM",
         "acl add admin --deny read --topic secret*, --topic-prefix",
         "acl add admin --allow read --topic-prefix=, means all",
+        "topic list --token-file=, --token-file is empty",
+        "topic list --user=, --user is empty",
+        "topic list --context plain --ca-file=, --ca-file is empty",
         "user set admin, nothing to change",
         "token create --valid-for 0s, every token expires"
     })

@@ -85,6 +85,17 @@ public final class Access {
         return changed;
     }
 
+    /**
+     * As {@link #with}, for an option or a setting of a context. An empty one mostly stems from an unset variable of a
+     * script. Skipping it could lead to plain text, or to the login of another user.
+     */
+    Access withGiven(Key key, @Nullable String value) {
+        if ("".equals(value)) {
+            throw CliException.usage("--" + key.word() + " is empty", "give it a value, or leave it out");
+        }
+        return with(key, value);
+    }
+
     public Optional<String> get(Key key) {
         return Optional.ofNullable(values.get(key));
     }

@@ -47,13 +47,13 @@ public final class AccessOptions {
     public Access access(CliContext context) {
         return Access.NONE
                 .with(Key.USE_TLS, tls ? true : null)
-                .with(Key.CA_FILE, caFile)
-                .with(Key.SERVER_NAME, serverName)
-                .with(Key.USER, user)
-                .with(Key.PASSWORD_FILE, passwordFile)
-                .with(Key.TOKEN_FILE, tokenFile)
-                .with(Key.CERT_FILE, certFile)
-                .with(Key.KEY_FILE, keyFile)
+                .withGiven(Key.CA_FILE, caFile)
+                .withGiven(Key.SERVER_NAME, serverName)
+                .withGiven(Key.USER, user)
+                .withGiven(Key.PASSWORD_FILE, passwordFile)
+                .withGiven(Key.TOKEN_FILE, tokenFile)
+                .withGiven(Key.CERT_FILE, certFile)
+                .withGiven(Key.KEY_FILE, keyFile)
                 .inDirectory(context.workingDirectory());
     }
 }

@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -96,12 +97,16 @@ public record Bootstrap(List<String> addresses, String origin, Optional<String> 
         }
     }
 
-    /** The login of a known cluster goes only to the addresses of that cluster. */
+    /** The login of a known cluster goes only to the addresses of that cluster. Its TLS applies if any is among them. */
     private static Bootstrap at(List<String> addresses, String origin, List<Bootstrap> known) {
         Access access = known.stream()
                 .filter(cluster -> cluster.addresses.containsAll(addresses))
                 .map(Bootstrap::access)
                 .findFirst()
+                .or(() -> known.stream()
+                        .filter(cluster -> !Collections.disjoint(cluster.addresses, addresses))
+                        .map(cluster -> cluster.access.withoutLogin())
+                        .findFirst())
                 .orElse(Access.NONE);
         return new Bootstrap(addresses, origin, Optional.empty(), access);
     }

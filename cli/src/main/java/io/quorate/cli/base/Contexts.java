@@ -14,7 +14,9 @@ import io.quorate.cli.output.Json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -141,14 +143,18 @@ public final class Contexts {
             if (bytes.length > MAX_BYTES) {
                 throw new JsonParseException("it has more than " + MAX_BYTES + " bytes");
             }
-            JsonObject root = object("its content", JsonParser.parseString(new String(bytes, UTF_8)));
-            object("contexts", root.get("contexts"))
+            String json = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+            JsonObject root = object("its content", JsonParser.parseString(json));
+            object("contexts", root.remove("contexts"))
                     .asMap()
                     .forEach((name, settings) ->
                             put(parse(name, object(name, settings), requireNonNull(file.getParent()))));
             if (root.has("current")) {
-                use(text("current", root.get("current")));
+                use(text("current", root.remove("current")));
             }
+            checkNoneLeft("it", root);
+        } catch (CharacterCodingException e) {
+            throw CliException.usage(file + " is not UTF-8", "save it in that encoding");
         } catch (JsonParseException | IllegalArgumentException | CliException e) {
             throw CliException.usage(file + " is damaged: " + e.getMessage(), "correct or delete it");
         } catch (IOException e) {
@@ -161,14 +167,18 @@ public final class Contexts {
         Access access = Access.NONE;
         for (Key key : Key.values()) {
             if (!key.isSecret() && settings.has(key.word())) {
-                access = access.with(key, text(key.word(), settings.remove(key.word())));
+                access = access.withGiven(key, text(key.word(), settings.remove(key.word())));
             }
         }
-        // A misspelt ca-file must not lead to plain text.
+        checkNoneLeft(name, settings);
+        return new Named(name, addresses, access.inDirectory(directory));
+    }
+
+    /** A misspelt setting must not lead to plain text, or to another cluster. */
+    private static void checkNoneLeft(String name, JsonObject settings) {
         if (!settings.isEmpty()) {
             throw new JsonParseException(name + " has the unknown settings " + settings.keySet());
         }
-        return new Named(name, addresses, access.inDirectory(directory));
     }
 
     private static JsonObject object(String what, @Nullable JsonElement value) {

@@ -4,6 +4,7 @@ package io.quorate.cli.cluster;
 import io.grpc.stub.StreamObserver;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.base.Pause;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.grpc.DirectChannels;
 import io.quorate.v1.ClusterServiceGrpc;
@@ -45,6 +46,9 @@ public final class ClusterProbe implements AutoCloseable {
 
     /** A secured node gives this reason until it has learnt the users. */
     private static final String NOT_READY = "NO_LEADER";
+
+    /** A refused request costs the user nothing. */
+    private static final long QUOTA_PAUSE_MILLIS = 100;
 
     private final DirectChannels channels;
 
@@ -110,7 +114,25 @@ public final class ClusterProbe implements AutoCloseable {
                 .toList();
     }
 
+    /** Asks a node again while the user's quota is used up there, as the client library would. */
     private <T> List<T> askEach(
+            Collection<String> addresses, Duration patience, BiConsumer<ClusterServiceStub, StreamObserver<T>> call) {
+        long start = System.nanoTime();
+        List<T> answers = askOnce(addresses, patience, call);
+        while (addresses.stream().anyMatch(this::isOverQuota)
+                && patience.minusNanos(System.nanoTime() - start).toMillis() > QUOTA_PAUSE_MILLIS) {
+            Pause.millis(QUOTA_PAUSE_MILLIS);
+            answers.addAll(askOnce(addresses.stream().filter(this::isOverQuota).toList(), patience, call));
+        }
+        return answers;
+    }
+
+    private boolean isOverQuota(String address) {
+        CliException refusal = refusals.get(address);
+        return refusal != null && refusal.reason().equals("QUOTA_EXCEEDED");
+    }
+
+    private <T> List<T> askOnce(
             Collection<String> addresses, Duration patience, BiConsumer<ClusterServiceStub, StreamObserver<T>> call) {
         BlockingQueue<Optional<T>> results = new LinkedBlockingQueue<>();
         Map<String, Throwable> errors = new ConcurrentHashMap<>();

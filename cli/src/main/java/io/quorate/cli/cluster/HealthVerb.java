@@ -94,7 +94,10 @@ public final class HealthVerb extends Verb {
 
     /** A health check in a container has the variables of its node. The node's certificate has its advertised name. */
     private Access ownTls() {
-        if (!context.variable("QUORATE_TLS_MODE").orElse("").strip().equalsIgnoreCase("require")) {
+        // A node that has the files but no mode requires TLS.
+        String mode = context.variable("QUORATE_TLS_MODE")
+                .orElse(context.variable("QUORATE_TLS_CA_FILE").isPresent() ? "require" : "off");
+        if (!mode.strip().equalsIgnoreCase("require")) {
             return Access.NONE;
         }
         return Access.NONE

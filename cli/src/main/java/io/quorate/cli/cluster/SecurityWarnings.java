@@ -19,8 +19,10 @@ public final class SecurityWarnings {
         Map<String, List<String>> nodesByWarning = new LinkedHashMap<>();
         for (DescribeClusterResponse answer : answers) {
             for (String warning : answer.getSecurity().getWarningsList()) {
+                // A node names itself, which would make equal warnings differ.
+                String problem = warning.replaceFirst("^node " + answer.getNodeId() + " ", "");
                 nodesByWarning
-                        .computeIfAbsent(warning, any -> new ArrayList<>())
+                        .computeIfAbsent(problem, any -> new ArrayList<>())
                         .add(String.valueOf(answer.getNodeId()));
             }
         }
