@@ -24,8 +24,8 @@ import java.util.Optional;
  * of each connection, and waits for a request for ever. Event loop only.
  */
 public final class OpenCalls implements ServerInterceptor {
-    /** Above the limit of one connection, so that a single client never meets it. */
-    public static final int MAX_CALLS = 10_000;
+    /** Leaves room for requests beside all streams that the services for groups and logs allow. */
+    public static final int MAX_CALLS = 32_768;
 
     /** Enough for the largest default batch at 70 KiB a second. */
     private static final Duration REQUEST_TIME = Duration.ofSeconds(60);

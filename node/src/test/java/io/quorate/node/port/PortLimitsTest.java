@@ -16,6 +16,9 @@ import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.quorate.node.coordinator.GroupSettings;
+import io.quorate.node.coordinator.state.Usage;
+import io.quorate.node.rpc.GrpcServers;
 import io.quorate.node.testing.Await;
 import io.quorate.node.testing.HealthPort;
 import io.quorate.node.testing.TimedLoop;
@@ -90,6 +93,14 @@ class PortLimitsTest {
         assertTrue(String.valueOf(refused.getDescription()).contains("limit of 2 open calls"), refused.toString());
         channels.get(0).shutdownNow();
         Await.until("a free place", () -> ask(channels.get(1)).isOk());
+    }
+
+    @Test
+    @DisplayName("takes requests while its node coordinates all members and has all its streams open")
+    void roomForMembers() {
+        int streams = GroupSettings.DEFAULT.partitions() * Usage.MAX_MEMBERS + GrpcServers.MAX_OPEN_STREAMS;
+
+        assertTrue(OpenCalls.MAX_CALLS > streams);
     }
 
     @Test
