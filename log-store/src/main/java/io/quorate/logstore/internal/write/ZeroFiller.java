@@ -155,7 +155,8 @@ public final class ZeroFiller {
             return;
         }
         synchronized (background.gate()) {
-            if (filling || retired) {
+            // A fill may have ended since zeroedTo was read. The writer uses its range without a claim.
+            if (filling || retired || from < zeroedTo) {
                 return;
             }
             filling = true;
