@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Executor;
 
@@ -77,6 +78,9 @@ public final class GroupCommit {
 
     private record Seal(Target target) implements Job {}
 
+    /** Asks for another round, because seals are left. */
+    private record MoreSeals() implements Job {}
+
     private record Close(Target target, Runnable onClosed) implements Job {}
 
     /** Stops using the target's store, but leaves it open. */
@@ -106,6 +110,9 @@ public final class GroupCommit {
     /** The targets whose store has failed. Flush thread only. */
     private final Set<Target> failed = new LinkedHashSet<>();
 
+    /** The targets that wait for a seal, in order. Flush thread only. */
+    private final Set<Target> toSeal = new LinkedHashSet<>();
+
     /** @param afterCompletions runs on the loop, once, after the completions of a round were delivered */
     public GroupCommit(GuardedLoop loop, Executor flushExecutor, Runnable afterCompletions) {
         this.loop = loop;
@@ -130,7 +137,8 @@ public final class GroupCommit {
 
     /**
      * Seals the target's active segment after the queued writes, if it has entries. {@link LogStore#segments} shows the
-     * result. If the store has failed or has no room, the request is dropped and the caller must repeat it.
+     * result. If the store has failed or has no room, the request is dropped and the caller must repeat it. A
+     * close or release drops it too, unless its turn has come.
      */
     public void seal(Target target) {
         enqueue(new Seal(target));
@@ -222,6 +230,8 @@ public final class GroupCommit {
                 dirty.computeIfAbsent(write.target(), this::takeBacklog).add(write.persist());
             } else if (job instanceof Retry) {
                 List.copyOf(backlog.keySet()).forEach(target -> dirty.put(target, takeBacklog(target)));
+            } else if (job instanceof Seal seal) {
+                toSeal.add(seal.target());
             }
         }
         Map<Target, List<Persist>> direct = routes.takeDirect(dirty);
@@ -231,22 +241,40 @@ public final class GroupCommit {
             completions.clear();
         }
         persist(direct, false, completions);
+        sealOne(completions);
         for (Job job : round) {
-            if (job instanceof Seal seal && !failed.contains(seal.target()) && !backlog.containsKey(seal.target())) {
-                attempt(seal.target(), completions, () -> seal(seal.target(), completions));
-            } else if (job instanceof Close close) {
+            if (job instanceof Close close) {
                 attempt(close.target(), completions, close.target().store()::close);
-                failed.remove(close.target());
-                backlog.remove(close.target());
+                forget(close.target());
                 completions.add(close.onClosed());
             } else if (job instanceof Release release) {
-                failed.remove(release.target());
-                backlog.remove(release.target());
+                forget(release.target());
                 completions.add(release.onReleased());
             }
         }
         hasBacklog = !backlog.isEmpty();
         report(completions);
+    }
+
+    /** A seal takes several forces, and all partitions of a topic come of age together. Votes must not wait for that. */
+    private void sealOne(List<Runnable> completions) {
+        if (toSeal.isEmpty()) {
+            return;
+        }
+        Target target = toSeal.iterator().next();
+        toSeal.remove(target);
+        if (!failed.contains(target) && !backlog.containsKey(target)) {
+            attempt(target, completions, () -> seal(target, completions));
+        }
+        if (!toSeal.isEmpty()) {
+            enqueue(new MoreSeals());
+        }
+    }
+
+    private void forget(Target target) {
+        failed.remove(target);
+        backlog.remove(target);
+        toSeal.remove(target);
     }
 
     private void persist(Map<Target, List<Persist>> dirty, boolean toJournal, List<Runnable> completions) {
@@ -259,7 +287,8 @@ public final class GroupCommit {
                 target, completions, () -> written.put(target, write(target, persists, toJournal, completions))));
         dirty.forEach((target, persists) -> {
             if (!failed.contains(target)) {
-                attempt(target, completions, () -> force(target, persists, completions));
+                int count = Objects.requireNonNull(written.get(target));
+                attempt(target, completions, () -> force(target, persists, count, completions));
             }
         });
         long nanos = loop.clock().nanoTime() - begunNanos;
@@ -287,12 +316,16 @@ public final class GroupCommit {
         completions.add(() -> observer.onFlushed(groups, roundBytes, nanos));
     }
 
-    private void force(Target target, List<Persist> persists, List<Runnable> completions) {
+    private void force(Target target, List<Persist> persists, int written, List<Runnable> completions) {
         try {
             target.store().force();
         } catch (TooManyOpenFilesException tooMany) {
-            // Without a journal, an idle log must open its files even for a vote. Nothing was written yet.
-            backlog.put(target, persists);
+            // Without a journal, an idle log must open its files even for a vote. Entries must not be written twice.
+            List<Persist> waiting = new ArrayList<>(persists);
+            waiting.subList(0, written)
+                    .replaceAll(
+                            done -> new Persist(done.sequence(), done.hardState(), OptionalLong.empty(), List.of()));
+            backlog.put(target, waiting);
             completions.add(() -> target.onTooManyOpenFiles(tooMany));
         }
     }

@@ -11,6 +11,8 @@ import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.WriteBuffer;
+import io.quorate.logstore.io.Disk;
+import io.quorate.logstore.io.OpenLogs;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.group.ReplicaObserver;
 import io.quorate.node.seam.Clock;
@@ -68,9 +70,13 @@ class GroupCommitTest {
         long sequence;
 
         Target(String name, long groupId) {
+            this(name, groupId, disk);
+        }
+
+        Target(String name, long groupId, Disk logDisk) {
             this.name = name;
             this.store = LogStore.open(
-                    disk,
+                    logDisk,
                     Path.of("/data/" + name),
                     new StoreIdentity("test", 1, groupId),
                     new LogStoreConfig(64 << 10, 0, 4096),
@@ -475,5 +481,78 @@ class GroupCommitTest {
         } finally {
             flushThread.shutdown();
         }
+    }
+
+    @Test
+    @DisplayName("reports a vote without waiting for the seals of many logs, and seals all that stay open")
+    void manySeals() {
+        List<Target> old = new ArrayList<>();
+        List<Long> sealedAtVote = new ArrayList<>();
+        Target voter = new Target("voter", 99) {
+            @Override
+            public void onPersisted(long upTo) {
+                sealedAtVote.add(countSealed(old));
+            }
+        };
+        GroupCommit commit = new GroupCommit(loop, flushTasks::add, () -> {});
+        for (int group = 0; group < 10; group++) {
+            Target target = new Target("old" + group, group);
+            old.add(target);
+            commit.add(target, target.next());
+            commit.seal(target);
+        }
+        commit.add(voter, voter.vote(2, 1));
+        commit.release(old.get(8), () -> {});
+        commit.close(old.get(9), () -> {});
+        disk.beforeEachChange(this::runLoop);
+
+        commit.kick();
+        runFlush();
+        runLoop();
+
+        assertEquals(List.of(1L), sealedAtVote);
+        assertEquals(8, countSealed(old));
+        assertTrue(reported.stream().noneMatch(line -> line.contains(" ")), reported::toString);
+    }
+
+    private static long countSealed(List<Target> targets) {
+        return targets.stream()
+                .filter(target -> target.store.segments().size() > 1)
+                .count();
+    }
+
+    @Test
+    @DisplayName("does not write entries twice if the vote after them has to wait for file handles")
+    void voteWithoutHandles() {
+        OpenLogs open = new OpenLogs(disk, 1);
+        Target a = new Target("a", 1, open.diskOfLog());
+        Target b = new Target("b", 2);
+        GroupCommit commit = new GroupCommit(loop, flushTasks::add, () -> {});
+        commit.add(a, a.next());
+        commit.add(a, a.vote(2, 1));
+        commit.add(b, b.next());
+        disk.beforeEachChange(() -> {
+            if (b.store.hardState().term() > 0) {
+                disk.beforeEachChange(() -> {});
+                open.closeUnused();
+                open.closeUnused();
+                disk.leaveHandles(0);
+            }
+        });
+        commit.kick();
+        runFlush();
+        runLoop();
+        assertTrue(reported.stream().noneMatch(line -> line.startsWith("a")), reported::toString);
+        reported.clear();
+
+        disk.returnHandles();
+        commit.retry();
+        runFlush();
+        runLoop();
+
+        assertEquals(
+                List.of("a1", "a2"),
+                reported.stream().filter(line -> line.startsWith("a")).toList());
+        assertEquals(1, a.store.read(1, 9, 1 << 20).size());
     }
 }
