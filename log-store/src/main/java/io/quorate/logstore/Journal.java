@@ -63,6 +63,8 @@ public final class Journal implements AutoCloseable {
             journal.replay(owner);
             if (journal.replay.isPresent()) {
                 journal.rounds.resume(owner, buffer.blockBytes(), journal.replay.get());
+                // The last process may have ended before its erasure.
+                journal.noteDeletedRecords();
             }
             return journal;
         } catch (IOException e) {
@@ -180,8 +182,11 @@ public final class Journal implements AutoCloseable {
      * that were trimmed or deleted. The logs may be in use meanwhile.
      */
     public void renew() {
+        boolean hasToErase = mayHoldDeletedRecords;
         mayHoldDeletedRecords = false;
-        rounds.renew();
+        if (!rounds.renew() && hasToErase) {
+            noteDeletedRecords();
+        }
     }
 
     /**

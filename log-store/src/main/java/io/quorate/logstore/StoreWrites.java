@@ -9,7 +9,6 @@ import io.quorate.logstore.internal.write.FrameWriter;
 import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.LogEntry;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -73,13 +72,13 @@ final class StoreWrites {
     private void appendAfterYoung(Open now, List<LogEntry> entries) throws IOException {
         now.log().takeBack();
         // Taken before the decisions are forced: the writing thread may add a term and its entries at any time.
-        List<LogEntry> all =
-                new ArrayList<>(journaled.young().from(now.end().last().index() + 1));
-        all.addAll(entries);
+        List<LogEntry> young = journaled.young().from(now.end().last().index() + 1);
         journaled.forceDecisions();
         now.hardState().forceState();
         try {
-            now.log().append(all);
+            // Two appends, because a refused one is cut off again, and other threads may be reading the young entries.
+            now.log().append(young);
+            now.log().append(entries);
         } finally {
             if (now.log().hasRefusedEntries()) {
                 isAheadOfJournal = true;

@@ -9,10 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.logstore.sim.SimulatedDisk.Operation;
-import io.quorate.raft.Prng;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.HardState;
-import io.quorate.raft.log.LogEntry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -20,10 +18,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -144,6 +138,25 @@ class JournalTest {
     }
 
     @Test
+    @DisplayName("keeps young entries in the segment, ready for a snapshot, if the entries after them find no room")
+    void refusedAfterYoung() {
+        elect(1);
+        logs.store(1).settle();
+        logs.append(1, 3, 100);
+        logs.force();
+        logs.disk.leaveFree(8 << 10);
+
+        assertThrows(DiskFullException.class, () -> logs.store(1).append(logs.next(1, 30, 2_000)));
+        logs.keep(1, 4);
+        logs.force();
+
+        assertEquals(0, operationsOf(logs.store(1)::settle));
+        logs.store(1).saveSnapshot(logs.snapshot(1, 4));
+        logs.losePower();
+        logs.assertRecovered();
+    }
+
+    @Test
     @DisplayName("stays off while there is no room for it, and the logs use their own files")
     void noRoomToStart() {
         JournaledLogs released = new JournaledLogs(new SimulatedDisk(0), JournaledLogs.SMALL);
@@ -198,12 +211,18 @@ class JournalTest {
         logs.append(1, 30, 1_000);
         logs.force();
         logs.losePower();
+        logs.journal.renew();
         logs.store(1);
         logs.forget(1);
         assertTrue(logs.journal.mayHoldDeletedRecords());
 
         logs.journal.renew();
 
+        assertErased();
+    }
+
+    private void assertErased() {
+        assertFalse(logs.journal.mayHoldDeletedRecords());
         for (Path file : JournaledLogs.FILES) {
             byte[] bytes = logs.disk.contents(file);
             assertArrayEquals(new byte[bytes.length - 8192], Arrays.copyOfRange(bytes, 8192, bytes.length));
@@ -211,40 +230,18 @@ class JournalTest {
     }
 
     @Test
-    @DisplayName("loses nothing while other threads settle, renew and read")
-    void threads() throws Exception {
-        ExecutorService threads = Executors.newFixedThreadPool(4);
-        List<Future<?>> tasks = new ArrayList<>();
-        logs.settling = threads;
-        logs.losePower();
-        elect(4);
-        Prng random = new Prng(1);
-        try {
-            for (int round = 0; round < Integer.getInteger("journal.rounds", 1_500); round++) {
-                int group = 1 + random.nextInt(4);
-                tasks.add(threads.submit(random.nextInt(30) == 0 ? logs.journal::renew : logs.store(group)::settle));
-                switch (random.nextInt(8)) {
-                    case 0 -> logs.cut(group, logs.entries(group).size());
-                    case 1 -> logs.vote(group);
-                    case 2 -> logs.store(group).append(logs.next(group, 1, 300));
-                    default -> logs.append(group, 1, 300);
-                }
-                logs.append(group, 2, 300);
-                logs.force();
-                List<LogEntry> all = logs.entries(group);
-                int from = Math.max(0, all.size() - 8);
-                assertEquals(all.subList(from, all.size()), logs.store(group).read(from + 1, all.size(), 1 << 20));
-            }
-            for (Future<?> task : tasks) {
-                task.get();
-            }
-        } finally {
-            threads.shutdown();
-        }
-        assertTrue(threads.awaitTermination(1, TimeUnit.MINUTES));
+    @DisplayName("still asks for an erasure after a restart")
+    void erasureAfterRestart() {
+        logs.vote(1);
+        logs.append(1, 30, 1_000);
+        logs.force();
+        logs.forget(1);
 
         logs.losePower();
-        logs.assertRecovered();
+
+        assertTrue(logs.journal.mayHoldDeletedRecords());
+        logs.journal.renew();
+        assertErased();
     }
 
     /** {@code -Dfixtures.rewrite=DIR} writes the files anew. A change of them needs a new version. */

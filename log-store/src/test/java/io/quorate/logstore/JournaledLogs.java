@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.logstore.io.OpenLogs;
 import io.quorate.logstore.sim.CrashPolicy;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.raft.log.EntryId;
@@ -44,6 +45,11 @@ final class JournaledLogs {
     /** Takes effect at the next start. */
     Executor settling = waiting::add;
 
+    Executor background = Runnable::run;
+
+    /** Limits the open files of the logs until the next start. */
+    Optional<OpenLogs> openLogs = Optional.empty();
+
     /** The journal is off at first. */
     JournaledLogs(SimulatedDisk disk, LogStoreConfig config) {
         this.disk = disk;
@@ -60,6 +66,7 @@ final class JournaledLogs {
 
     void startOn(SimulatedDisk next) {
         disk = next;
+        openLogs = Optional.empty();
         stores.clear();
         waiting.clear();
         DataDirectory.open(disk, ROOT, "test-cluster", 1, 42).close();
@@ -79,7 +86,12 @@ final class JournaledLogs {
 
     LogStore store(int group) {
         return stores.computeIfAbsent(
-                group, id -> journal.openLog(disk, new StoreIdentity("test-cluster", 1, id), config, Runnable::run));
+                group,
+                id -> journal.openLog(
+                        openLogs.map(OpenLogs::diskOfLog).orElse(disk),
+                        new StoreIdentity("test-cluster", 1, id),
+                        config,
+                        background));
     }
 
     static Path firstSegment(int group) {

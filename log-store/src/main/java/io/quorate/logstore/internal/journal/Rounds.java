@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * Makes the changes of the {@link LogTable} durable, one round at a time. The first thread that needs a change to be
  * durable writes the changes of all logs. The first failed write or force is final.
  *
- * <p>Thread-safe. Locks are taken in this order: a store's, {@link #sizing}, {@link #writing}, the table's.
+ * <p>Thread-safe. Locks are taken in this order: a store's, {@link #sizing}, {@link #turnstile},
+ * {@link #writing}, the table's.
  */
 public final class Rounds {
     /** The files grow for speed only while the disk has this many times their size free. */
@@ -31,6 +32,12 @@ public final class Rounds {
     private final Settler settler;
     private final Object sizing = new Object();
     private final Object writing = new Object();
+
+    /**
+     * A round holds this lock from before it waits for {@link #writing}. An erasure has to pass it before each piece.
+     * Monitors are not fair, so the erasure could otherwise keep all rounds waiting until it ends.
+     */
+    private final Object turnstile = new Object();
 
     /** Null while the journal is off, or is only read. Changes then stay in memory. */
     private volatile @Nullable JournalFiles files;
@@ -191,12 +198,15 @@ public final class Rounds {
         if (now == null || round <= durableRound) {
             return;
         }
-        boolean isHalfUsed = write(() -> {
-            if (round > durableRound) {
-                writeRound(now);
-            }
-            return now.isHalfUsed();
-        });
+        boolean isHalfUsed;
+        synchronized (turnstile) {
+            isHalfUsed = write(() -> {
+                if (round > durableRound) {
+                    writeRound(now);
+                }
+                return now.isHalfUsed();
+            });
+        }
         boolean isCrowded = JournalSizes.isCrowded(now.bytes(), table.bytes());
         if ((isHalfUsed || isCrowded) && !isLapOver) {
             settler.request(isCrowded);
@@ -219,25 +229,34 @@ public final class Rounds {
         isLapOver = false;
     }
 
-    /** Writes the journal anew from memory, and erases the old rounds. Other rounds are written in between. */
-    public void renew() {
+    /**
+     * Writes the journal anew from memory, and erases the old rounds. Other rounds are written in between.
+     *
+     * @return false if some old rounds may be left, because a new lap needed their file
+     */
+    public boolean renew() {
         JournalFiles now = files;
-        if (now != null) {
-            eraseIdleFile(now);
-            write(() -> {
-                beginLap(now);
-                return true;
-            });
-            eraseIdleFile(now);
+        if (now == null) {
+            return true;
         }
+        long lap = write(now::lap);
+        eraseIdleFile(now, lap);
+        write(() -> {
+            beginLap(now);
+            return true;
+        });
+        eraseIdleFile(now, lap + 1);
+        return write(now::lap) == lap + 1;
     }
 
-    /** Stops when a lap starts to overwrite that file. */
-    private void eraseIdleFile(JournalFiles now) {
-        long lap = write(now::lap);
+    /** Stops when this lap is over, because the next one overwrites that file. */
+    private void eraseIdleFile(JournalFiles now, long lap) {
         boolean hasMore = true;
         while (hasMore) {
             hasMore = write(() -> now.lap() == lap && now.eraseSome());
+            synchronized (turnstile) {
+                check();
+            }
         }
     }
 

@@ -567,6 +567,7 @@ public final class SegmentedLog {
         hardState.mark(HardStateFile.Marks::cut);
         hardState.force();
         flushStart = true;
+        durableIndex = cut.fromIndex() - 1;
         zeroFiller = zeroFillerFrom(end(), zeroFiller.stepBytes());
         fillAhead();
     }
