@@ -238,6 +238,7 @@ class ServedLogTest {
                         "quorate.v1.ClusterService",
                         "quorate.v1.GroupService",
                         "quorate.v1.LogService",
+                        "quorate.v1.SecurityService",
                         "quorate.v1.TopicService"),
                 answer.get().getListServicesResponse().getServiceList().stream()
                         .map(ServiceResponse::getName)
