@@ -325,6 +325,10 @@ final class AdmittedNode {
         return router;
     }
 
+    int replicaCount() {
+        return replicas.count();
+    }
+
     NodeJournal journal() {
         return journal;
     }

@@ -137,6 +137,11 @@ public final class NodeRuntime {
         return started().security();
     }
 
+    /** Counts the replicas that this node holds or is opening, without that of the registry. */
+    public int replicaCount() {
+        return started().replicaCount();
+    }
+
     /** Returns this node's disk id. A wiped disk gets a new one. Call {@link #start} first. */
     public long incarnation() {
         return started().directory().incarnation();

@@ -169,6 +169,10 @@ final class StartedNode implements Transport.Receiver {
         return security;
     }
 
+    int replicaCount() {
+        return admitted == null ? 0 : admitted.replicaCount();
+    }
+
     DataDirectory directory() {
         return directory;
     }

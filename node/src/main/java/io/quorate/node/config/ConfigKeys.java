@@ -200,7 +200,7 @@ public final class ConfigKeys {
             integer(16, 1_000_000),
             NodeConfig.DEFAULT_MAX_CONNECTIONS,
             "Open connections at the client port. Beyond it, the address with the most loses its newest one."
-                    + " The node allows at most an eighth of its limit on open files.");
+                    + " A limit on open files below eight times this may lower it.");
 
     static final ConfigKey<Long> EVENTS_MAX_BYTES = withDefault(
             "events.max_bytes",

@@ -524,6 +524,11 @@ public final class LocalReplicas {
         }
     }
 
+    /** Counts the replicas, including those that are not open yet. */
+    public int count() {
+        return slots.size();
+    }
+
     /** The replica of a partition; empty unless it is open. */
     public Optional<Replica> replica(long groupId) {
         return hosted(groupId).map(HostedReplica::replica);

@@ -26,12 +26,12 @@ final class FairShares<T> {
         NEWEST
     }
 
-    private final int limit;
     private final Victim victim;
     private final Map<ByteBuffer, Share> byAddress = new HashMap<>();
     private final Map<T, Place> places = new HashMap<>();
     private final TreeSet<Share> bySize = new TreeSet<>(
             Comparator.<Share>comparingInt(share -> share.holders.size()).thenComparingLong(Share::rank));
+    private int limit;
     private long arrivals;
 
     FairShares(int limit, Victim victim) {
@@ -49,6 +49,11 @@ final class FairShares<T> {
         share.holders.put(arrivals, newcomer);
         bySize.add(share);
         places.put(newcomer, new Place(share, arrivals));
+        return evict();
+    }
+
+    /** Takes one place away if more than the limit are held. Returns its holder. */
+    Optional<T> evict() {
         if (places.size() <= limit) {
             return Optional.empty();
         }
@@ -72,6 +77,10 @@ final class FairShares<T> {
         } else {
             bySize.add(share);
         }
+    }
+
+    void setLimit(int limit) {
+        this.limit = limit;
     }
 
     int limit() {

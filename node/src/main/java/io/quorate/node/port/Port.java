@@ -31,6 +31,9 @@ public final class Port {
     /** A peer has three connections. */
     private static final int MAX_PEER_CONNECTIONS = 256;
 
+    /** Keeps a turn of the loop short. */
+    private static final int MAX_CLOSED_AT_ONCE = 128;
+
     /** Strangers must not be able to fill the log. */
     private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -86,6 +89,14 @@ public final class Port {
         });
     }
 
+    /** Changes the limit of open connections. Each call closes some of those beyond it. */
+    public void limitTo(int maxConnections) {
+        open.setLimit(maxConnections);
+        for (int i = 0; i < MAX_CLOSED_AT_ONCE; i++) {
+            open.evict().ifPresent(this::refuseOpen);
+        }
+    }
+
     public int plainConnections() {
         return plainConnections;
     }
@@ -134,10 +145,7 @@ public final class Port {
             return true;
         }
         count(encrypted, 1);
-        open.add(connection.remoteAddress(), connection)
-                .ifPresent(loser -> refuse(
-                        loser,
-                        open.limit() + " connections" + (forPeers ? "" : " (limits.max_connections, ulimit -n)")));
+        open.add(connection.remoteAddress(), connection).ifPresent(this::refuseOpen);
         connection.closeFuture().addListener(closed -> {
             open.remove(connection);
             count(encrypted, -1);
@@ -148,6 +156,10 @@ public final class Port {
     void failed(Channel connection, String why) {
         failedHandshakes++;
         warn(connection, why);
+    }
+
+    private void refuseOpen(Channel connection) {
+        refuse(connection, open.limit() + " connections" + (forPeers ? "" : " (limits.max_connections, ulimit -n)"));
     }
 
     private void refuse(Channel connection, String limit) {

@@ -26,4 +26,9 @@ public record FileRoom(long files) {
     public int openLogs() {
         return (int) Math.max(1, Math.min(logFiles() / FILES_PER_LOG, Integer.MAX_VALUE));
     }
+
+    /** Returns the files outside the reserve that this many logs cannot need. */
+    public long unusedBy(int logs) {
+        return Math.max(0, logFiles() - (long) logs * FILES_PER_LOG);
+    }
 }

@@ -4,6 +4,7 @@ package io.quorate.node.server;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.port.Port;
 import io.quorate.node.seam.EventLoop;
+import io.quorate.node.seam.FileRoom;
 import io.quorate.node.tls.NodeTls;
 import java.time.Instant;
 import java.util.concurrent.ScheduledExecutorService;
@@ -11,6 +12,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +27,11 @@ final class Entrances {
     /** One for the handshakes of each port, and one for the files. A node without TLS starts none. */
     private static final int THREADS = 3;
 
+    private static final long BORROW_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private final EventLoop loop;
+    private final FileRoom files;
+    private final int maxConnections;
     private final NodeTls tls;
     private final ScheduledExecutorService workers;
     private final Port clients;
@@ -32,12 +39,14 @@ final class Entrances {
     private final boolean beyondLoopback;
 
     Entrances(ServerOptions options, NodeTls tls, EventLoop loop, ThreadFactory threads) {
+        this.loop = loop;
+        this.files = options.settings().fileRoom();
+        this.maxConnections = options.maxConnections();
         this.tls = tls;
         this.beyondLoopback = options.listensBeyondLoopback();
         this.workers = new ScheduledThreadPoolExecutor(THREADS, threads, new ThreadPoolExecutor.DiscardPolicy());
-        int room =
-                (int) Math.min(Integer.MAX_VALUE, options.settings().fileRoom().files() / FILES_PER_CONNECTION);
-        this.clients = Port.forClients(tls, loop, workers, Math.min(options.maxConnections(), room));
+        int room = (int) Math.min(Integer.MAX_VALUE, files.files() / FILES_PER_CONNECTION);
+        this.clients = Port.forClients(tls, loop, workers, Math.min(maxConnections, room));
         this.peers = Port.forPeers(tls, loop, workers, room);
     }
 
@@ -51,6 +60,18 @@ final class Entrances {
                     material.expires());
             workers.scheduleWithFixedDelay(this::refresh, 0, REFRESH_MILLIS, TimeUnit.MILLISECONDS);
         });
+    }
+
+    /**
+     * If files are scarce, lets clients borrow half of those that the node's logs cannot need. New logs use the other
+     * half until the clients have given way. Event loop only.
+     */
+    void borrowFiles(IntSupplier logs) {
+        long reserved = files.files() / FILES_PER_CONNECTION;
+        if (reserved < maxConnections) {
+            clients.limitTo((int) Math.min(maxConnections, reserved + files.unusedBy(logs.getAsInt()) / 2));
+            loop.schedule(BORROW_NANOS, () -> borrowFiles(logs));
+        }
     }
 
     NodeTls tls() {

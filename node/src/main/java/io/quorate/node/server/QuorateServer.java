@@ -323,6 +323,7 @@ public final class QuorateServer implements AutoCloseable {
                 new SecuritySetup(firstAdministrator, entrances::view));
         runtime.start();
         runtimeStarted = true;
+        entrances.borrowFiles(runtime::replicaCount);
         access.open(runtime.security());
         data.protect(options.tls().isPresent());
     }
