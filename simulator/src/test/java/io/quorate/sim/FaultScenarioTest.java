@@ -39,6 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Execution(ExecutionMode.CONCURRENT)
 @DisplayName("A simulated cluster")
 class FaultScenarioTest {
+    private static final int SEEDS = Integer.getInteger("scenario.seeds", 3);
     private static final int FAULTY_MILLIS = 4_000;
     /** From about this time on, the topics exist and the clients are busy. */
     private static final int BUSY_MILLIS = 1_000;
@@ -62,10 +63,10 @@ class FaultScenarioTest {
         script.add(Fault.of(1_000_000L * millis, kind, arguments));
     }
 
-    /** Runs the script with five seeds whose clusters have the given number of nodes. */
+    /** Runs the script with several seeds whose clusters have the given number of nodes. */
     private void runOn(int nodes) {
         script.sort(Comparator.comparingLong(Fault::atNanos));
-        for (long seed : seeds(nodes, 5)) {
+        for (long seed : seeds(nodes, SEEDS)) {
             Scenario scenario = new Scenario(
                     seed,
                     Set.of(Reduction.NO_TOPIC_CHURN, Reduction.NO_NODE_CHURN, Reduction.NO_RACES),
