@@ -6,12 +6,18 @@ import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.internal.producer.Partitioner;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 
 /** Topics with thousands of partitions together, and ways to wait for all of them. */
 final class ManyPartitions {
@@ -40,14 +46,19 @@ final class ManyPartitions {
 
     /** Appends one record to each partition, and waits until all are acknowledged. */
     static void appendToEach(QuorateClient client, String topic, int partitions, int recordBytes) {
-        LogRecord record = LogRecord.of(new byte[recordBytes]);
-        List<Producer> producers = IntStream.range(0, partitions)
-                .mapToObj(partition -> client.producer(topic, ProducerConfig.DEFAULT.withPartition(partition)))
-                .toList();
-        try {
-            producers.stream().map(producer -> producer.send(record)).toList().forEach(CompletableFuture::join);
-        } finally {
-            producers.forEach(Producer::close);
+        // Random bytes, so that compression does not shrink them.
+        byte[] value = new byte[recordBytes];
+        new Random(1).nextBytes(value);
+        Map<Integer, byte[]> keys = new TreeMap<>();
+        for (int number = 0; keys.size() < partitions; number++) {
+            byte[] key = Integer.toString(number).getBytes(StandardCharsets.UTF_8);
+            keys.putIfAbsent(Partitioner.partition(key, partitions), key);
+        }
+        try (Producer producer = client.producer(topic, ProducerConfig.DEFAULT)) {
+            keys.values().stream()
+                    .map(key -> producer.send(LogRecord.of(key, value)))
+                    .toList()
+                    .forEach(CompletableFuture::join);
         }
     }
 
@@ -62,17 +73,18 @@ final class ManyPartitions {
         }
     }
 
-    /** Waits until every replica on the node knows its leader, and knows that its whole log is committed. */
+    /** Waits until every replica on the node was seen with a leader and with its whole log committed. */
     void awaitServing(LiveCluster.Node node) {
-        poll(
-                2,
-                "node " + node.id() + " serves all its replicas",
-                () -> client.admin().describeCluster(node.clientAddress()).localGroups().stream()
-                                .filter(group -> group.leaderId() != 0
-                                        && group.commitIndex() > 0
-                                        && group.commitIndex() == group.lastIndex())
-                                .count()
-                        >= count);
+        Set<Long> serving = new TreeSet<>();
+        poll(1, "node " + node.id() + " serves all its replicas", () -> {
+            for (Admin.GroupInfo group :
+                    client.admin().describeCluster(node.clientAddress()).localGroups()) {
+                if (group.leaderId() != 0 && group.commitIndex() > 0 && group.commitIndex() == group.lastIndex()) {
+                    serving.add(group.groupId());
+                }
+            }
+            return serving.size() >= count;
+        });
     }
 
     /** Asks rarely, because the answers are large and take processor time from the work that is measured. */

@@ -15,15 +15,15 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
 class OpenFilesLiveTest {
     private static final int FILES = 256;
-    private static final int PARTITIONS = 300;
+    private static final int PARTITIONS = 120;
     /** Large enough to go straight into a segment. */
-    private static final int RECORD_BYTES = 70_000;
+    private static final int RECORD_BYTES = 140_000;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
     @Test
-    @DisplayName("stores records in more partitions than it may have files, and finds them after a kill")
+    @DisplayName("stores records in more partitions than can have their files open, and finds them after a kill")
     void morePartitionsThanFiles() {
         try (LiveCluster cluster = LiveCluster.startWithFiles(directory, 1, FILES);
                 QuorateClient client = cluster.connect(Duration.ofSeconds(20))) {

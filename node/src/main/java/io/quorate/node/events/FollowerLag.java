@@ -66,8 +66,8 @@ public final class FollowerLag {
             groups.put(groupId, led);
         }
         led.seen = true;
-        if (core.isQuiescent() && led.allCaughtUp()) {
-            return; // A group is idle only if its followers have everything.
+        if (core.isQuiescent() && led.allCaughtUp() && !core.missesFollowers()) {
+            return; // A group is idle only if its followers have everything, or are absent.
         }
         for (FollowerStatus status : core.followers()) {
             Follower follower = led.followers.computeIfAbsent(status.follower(), node -> new Follower());

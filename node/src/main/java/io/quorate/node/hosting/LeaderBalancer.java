@@ -87,6 +87,8 @@ public final class LeaderBalancer {
     private long now;
 
     private long nextCheck;
+    /** How many groups were ready for their preferred leader in the last round. */
+    private int readyBefore;
     /** The value of {@link #changes} when this node last led only groups that prefer it. */
     private long balancedAt = -1;
 
@@ -255,6 +257,12 @@ public final class LeaderBalancer {
         led.putAll(stillLed);
         balancedAt = isBalanced ? changes.getAsLong() : -1;
         int free = Math.max(0, 1 + led.size() / GROUPS_PER_HANDOVER - underWay);
+        // A node that has just started should get all its replicas going before it is given more work.
+        boolean isCatchingUp = misplaced.size() > readyBefore + GROUPS_PER_HANDOVER;
+        readyBefore = misplaced.size();
+        if (isCatchingUp) {
+            return;
+        }
         for (Member member : misplaced.subList(0, Math.min(free, misplaced.size()))) {
             Objects.requireNonNull(led.get(member.replica().name().groupId())).retryAt =
                     now + (long) BACKOFF_TIMEOUTS * electionTimeoutTicks;

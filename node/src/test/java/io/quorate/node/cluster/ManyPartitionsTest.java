@@ -31,7 +31,11 @@ class ManyPartitionsTest {
         long withoutPartitions = cluster.node(1).disk().openHandles();
         cluster.create("many", PARTITIONS, 3, 0).value();
         cluster.run(3_000);
-        cluster.append(new TopicPartition("many", 0), VirtualCluster.plain("x".repeat(70_000)));
+        // A partition that writes alone does so to its own files.
+        for (int i = 0; i < 3; i++) {
+            cluster.append(new TopicPartition("many", 0), VirtualCluster.plain("alone"));
+            cluster.run(20);
+        }
         assertTrue(cluster.node(1).disk().openHandles() > withoutPartitions);
         cluster.node(3).kill();
         cluster.run(3_000);
@@ -42,6 +46,23 @@ class ManyPartitionsTest {
 
         assertTrue(preferredNodesLead());
         assertEquals(withoutPartitions, cluster.node(1).disk().openHandles());
+    }
+
+    @Test
+    @DisplayName("reports a lagging follower although its group has become idle without it")
+    void lagOfIdleGroup() {
+        cluster.create("many", 70, 3, 0).value();
+        cluster.run(3_000);
+        TopicPartition first = new TopicPartition("many", 0);
+        VirtualNode leader = cluster.leader(first);
+        cluster.follower(first).kill();
+        cluster.run(5_000);
+
+        cluster.append(first, VirtualCluster.plain("missed"));
+        cluster.run(3_000);
+
+        assertTrue(leader.api().view().localGroups().get(0).followers().stream()
+                .anyMatch(follower -> follower.laggingMillis().isPresent()));
     }
 
     @Test
