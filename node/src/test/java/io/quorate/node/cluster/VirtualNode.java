@@ -19,6 +19,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Executor;
 
 /** A simulated machine that runs one node. Its disk survives restarts of the process. */
@@ -28,6 +30,10 @@ final class VirtualNode {
 
     /** One run of the process. Its pending tasks are dropped when it dies. */
     private final class NodeProcess implements EventLoop {
+        /** Cleared at the end. Otherwise a distant timer would keep the buffers of a dead process in memory. */
+        private final Map<Long, Runnable> timers = new TreeMap<>();
+
+        private long timersPlanned;
         final VirtualTime time;
         final Clock clock;
         /** Flushes that wait because the disk hangs. */
@@ -113,7 +119,14 @@ final class VirtualNode {
 
         @Override
         public Timer schedule(long delayNanos, Runnable task) {
-            return time.plan(delayNanos, whileAlive(task))::run;
+            long number = timersPlanned++;
+            timers.put(number, task);
+            Runnable cancel =
+                    time.plan(delayNanos, whileAlive(() -> timers.remove(number).run()));
+            return () -> {
+                cancel.run();
+                timers.remove(number);
+            };
         }
 
         @Override
@@ -316,6 +329,7 @@ final class VirtualNode {
 
     private void end() {
         process.alive = false;
+        process.timers.clear();
         process = null;
         runtime = null;
         network.died(id());
