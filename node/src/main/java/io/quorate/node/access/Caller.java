@@ -139,10 +139,7 @@ public final class Caller {
             then.accept(Optional.empty());
         } else {
             permits.add(permit);
-            check(
-                    () -> objectionTo(List.of(right)),
-                    2L * right.resource().name().length(),
-                    then);
+            require(() -> List.of(right), 2L * right.resource().name().length(), then);
         }
     }
 

@@ -134,6 +134,21 @@ class GuardedStreamsTest {
     }
 
     @Test
+    @DisplayName("opens no lane after its login has ended, even before the stream is checked again")
+    void lateLane() {
+        var stream = appending(as("ann"));
+
+        security.nowMillis = EXPIRES_MILLIS;
+        stream.send(MultiAppendRequest.newBuilder()
+                .addItems(open(1, "a"))
+                .addItems(batch(1))
+                .build());
+        commitAll();
+
+        assertEquals(List.of("1 UNAUTHENTICATED"), outcomes(stream));
+    }
+
+    @Test
     @DisplayName("is broken off without a reason if a batch stays without a result, because it may still be appended")
     void unknownOutcome() {
         var stream = appending(as("ann"), "a");
