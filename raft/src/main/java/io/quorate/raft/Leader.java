@@ -272,7 +272,16 @@ final class Leader implements MemberRole {
                 && !change.isUnderWay()
                 && reads.isEmpty()
                 && replication.isIdle()
-                && (!missesFollowers() || core.membership().hasQuorum(this::isExpected));
+                && (!missesFollowers() || mayQuiesceWithoutAbsent());
+    }
+
+    /**
+     * Absent followers are called by the round that asks the others to quiesce. An only voter needs no such round, so
+     * it would never find its learner again.
+     */
+    private boolean mayQuiesceWithoutAbsent() {
+        return core.membership().hasQuorum(this::isExpected)
+                && !expectedFollowers().isEmpty();
     }
 
     /** Whether this member must agree before the group quiesces. */

@@ -122,6 +122,25 @@ class CrowdedMemberTest {
     }
 
     @Test
+    @DisplayName("goes on calling an absent learner if it is the only voter")
+    void onlyVoter() {
+        Membership moving = new Membership(List.of(N1), List.of(), List.of(N2));
+        RaftCore leader =
+                new RaftCore(CONFIG, N1, moving, recovered(new HardState(1, Optional.empty()), 1), new Prng(1));
+        leader.setCrowded(true);
+        for (int i = 0; i < 4 * TIMEOUT; i++) {
+            tick(leader, 1);
+            persistAll(leader);
+            leader.applied(leader.drain().commitIndex());
+        }
+
+        leader.wake();
+        interval(leader);
+
+        assertEquals(1, interval(leader, N2));
+    }
+
+    @Test
     @DisplayName("sleeps through the loss of a minority, and steps down after the loss of the majority")
     void lostMajority() {
         RaftCore leader = crowdedLeader(CONFIG);
