@@ -143,6 +143,25 @@ class JournalCrashTest {
     }
 
     @Test
+    @DisplayName("when a killed process has left a checkpoint unforced, and the next one overwrites the other file")
+    void unforcedCheckpoint() {
+        for (int seed = 0; seed < 6; seed++) {
+            for (int killedAt = 1; killedAt <= 6; killedAt++) {
+                for (int crashedAt = 1; crashedAt <= 4; crashedAt++) {
+                    JournaledLogs logs = new JournaledLogs(new SimulatedDisk(seed), JournaledLogs.SMALL);
+                    begin(logs);
+                    killAfter(logs.disk, killedAt);
+                    survives(logs.journal::renew);
+                    logs.disk.beforeEachChange(() -> {});
+                    logs.disk.setCrashPolicy(CrashPolicy.TEAR_512);
+
+                    recover(logs, crashedAt);
+                }
+            }
+        }
+    }
+
+    @Test
     @DisplayName("while the journal grows for a round of several stripes")
     void growth() {
         crashEverywhere(new LogStoreConfig(1 << 20, 0, 256), JournalCrashTest::begin, logs -> {

@@ -115,6 +115,20 @@ class JournalDamageTest {
     }
 
     @Test
+    @DisplayName("a power failure does not bring back the lap before an erased file")
+    void lostFileAfterPowerFailure() {
+        logs.losePower();
+        logs.vote(1);
+        logs.force();
+        SimulatedDisk durable = logs.disk.forcedOnly(JournaledLogs.ROOT);
+        Path newest = JournaledLogs.FILES.get(1);
+
+        durable.plant(newest, new byte[durable.contents(newest).length]);
+
+        assertRefused(durable);
+    }
+
+    @Test
     @DisplayName("a disk that cannot be read does not count as lost")
     void failingDisk() {
         SimulatedDisk copy = intact.snapshot(0);

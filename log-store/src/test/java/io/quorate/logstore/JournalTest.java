@@ -224,7 +224,7 @@ class JournalTest {
     private void assertErased() {
         assertFalse(logs.journal.mayHoldDeletedRecords());
         for (Path file : JournaledLogs.FILES) {
-            byte[] bytes = logs.disk.contents(file);
+            byte[] bytes = logs.disk.forcedOnly(JournaledLogs.ROOT).contents(file);
             assertArrayEquals(new byte[bytes.length - 8192], Arrays.copyOfRange(bytes, 8192, bytes.length));
         }
     }
