@@ -87,7 +87,7 @@ final class Ballots {
         require(
                 request.transfer()
                         ? asked
-                        : electorate.stream().anyMatch(membership -> membership.hasQuorum(support::contains)),
+                        : electorate.stream().anyMatch(membership -> Quorums.isQuorum(membership, support)),
                 Invariant.ASKED_BEFORE_CAMPAIGN,
                 "%s of group %d campaigns in term %d with the pre-votes of %s only",
                 from,

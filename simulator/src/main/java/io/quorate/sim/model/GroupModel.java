@@ -316,7 +316,7 @@ public final class GroupModel {
             support.add(node);
         }
         require(
-                membershipOf(log).hasQuorum(support::contains),
+                Quorums.isQuorum(membershipOf(log), support),
                 Invariant.ELECTED_BY_QUORUM,
                 "%s of group %d leads term %d with the votes of %s only",
                 node,
@@ -461,7 +461,7 @@ public final class GroupModel {
     private void choose(long term) {
         Map<NodeId, Long> reached = accepted.getOrDefault(term, Map.of());
         ModelLog log = logOfLeader(term);
-        long index = membershipOf(log).agreed(node -> reached.getOrDefault(node, 0L));
+        long index = Quorums.agreedIndex(membershipOf(log), reached);
         if (index <= chosen.lastIndex() || log.idAt(index).term() != term) {
             return;
         }
@@ -572,9 +572,7 @@ public final class GroupModel {
     /** The last index that a quorum has accepted from this term's leader. It commits only an entry of that term. */
     public long agreedIndexIn(long term) {
         Map<NodeId, Long> reached = accepted.getOrDefault(term, Map.of());
-        return logsOfLeaders.containsKey(term)
-                ? membershipOf(logOfLeader(term)).agreed(node -> reached.getOrDefault(node, 0L))
-                : 0;
+        return logsOfLeaders.containsKey(term) ? Quorums.agreedIndex(membershipOf(logOfLeader(term)), reached) : 0;
     }
 
     private ModelLog logOfLeader(long term) {
