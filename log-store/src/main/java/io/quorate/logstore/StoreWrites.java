@@ -63,10 +63,21 @@ final class StoreWrites {
 
     void append(List<LogEntry> entries) {
         damage.checkNone();
-        files.write("append", now -> {
+        extend("append", now -> {
             isAheadOfJournal = true;
             appendAfterYoung(now, entries);
         });
+    }
+
+    /** Runs a change that adds entries to the segments. */
+    private void extend(String what, StoreFiles.Change change) {
+        synchronized (files.writeLock()) {
+            files.look(what, reader -> {
+                files.alive().log().checkEndReadable();
+                return reader;
+            });
+            files.run(what, change);
+        }
     }
 
     private void appendAfterYoung(Open now, List<LogEntry> entries) throws IOException {
@@ -123,7 +134,7 @@ final class StoreWrites {
     boolean sealActiveSegment() {
         damage.checkNone();
         boolean[] sealed = {false};
-        files.write("begin another segment", now -> {
+        extend("begin another segment", now -> {
             isAheadOfJournal = true;
             appendAfterYoung(now, List.of());
             sealed[0] = now.log().sealActive();
@@ -171,7 +182,7 @@ final class StoreWrites {
             FrameWriter borrowed = journal.borrowWriter();
             isSettling = true;
             try {
-                files.run("settle the entries of the journal", now -> {
+                extend("settle the entries of the journal", now -> {
                     now.log().useWriter(borrowed);
                     appendAfterYoung(now, List.of());
                     forceFiles(now);

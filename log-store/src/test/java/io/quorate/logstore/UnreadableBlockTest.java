@@ -12,6 +12,7 @@ import io.quorate.logstore.internal.format.SectorChecksums;
 import io.quorate.logstore.internal.format.Segment;
 import io.quorate.logstore.internal.format.SegmentHeader;
 import io.quorate.logstore.internal.format.SnapshotFiles;
+import io.quorate.logstore.io.OpenLogs;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.logstore.sim.SimulatedDisk.Operation;
 import io.quorate.raft.log.EntryId;
@@ -222,8 +223,8 @@ class UnreadableBlockTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 512, 4096})
-    @DisplayName("at the end of the log does not prevent undoing an append on a full disk")
+    @ValueSource(ints = {512, 4096})
+    @DisplayName("at the end of the log does not prevent undoing a direct append on a full disk")
     void undo(int directBlockBytes) {
         for (int count = 20; count < 40; count++) {
             for (int left = 0; left < 70_000; left += 6_000) {
@@ -273,6 +274,31 @@ class UnreadableBlockTest {
             assertEquals(
                     entries.subList((int) first - 1, (int) earlier.firstIndex() - 1),
                     store.read(first, earlier.firstIndex() - 1, Integer.MAX_VALUE));
+        }
+    }
+
+    @Test
+    @DisplayName("at the end of an idle log that uses the cache is repairable damage for the next append")
+    void endOfIdleLog() {
+        disk.setDirectBlockBytes(0);
+        OpenLogs logs = new OpenLogs(disk, 1);
+        try (LogStore store = Logs.open(logs.diskOfLog(), DIRECTORY, CONFIG)) {
+            logs.closeUnused();
+            logs.closeUnused();
+            List<Path> segments = files(Segment.SUFFIX);
+            long end = store.segments().get(segments.size() - 1).bytes();
+            assertTrue(disk.spoil(segments.get(segments.size() - 1), (int) end - 1));
+            LogEntry last = entries.get(COUNT - 1);
+            List<LogEntry> next = Logs.entries(last.id(), last.nextOffset(), 1, 1, 10);
+
+            assertThrows(CorruptLogException.class, () -> store.append(next));
+
+            store.replaceSuffix(
+                    entries.subList((int) store.damage().orElseThrow().firstIndex() - 1, COUNT));
+            store.append(next);
+            store.force();
+            assertHasEverything(store);
+            assertEquals(next, store.read(COUNT + 1, COUNT + 1, Integer.MAX_VALUE));
         }
     }
 }

@@ -267,6 +267,23 @@ public final class SegmentedLog {
         }
     }
 
+    /**
+     * Reads the last block, if the next write changes a part of it through the cache. The system would read it for that
+     * write. An unreadable block would then fail the store for good, although it can be repaired.
+     *
+     * @throws CorruptLogException if the block is unreadable
+     */
+    public void checkEndReadable() throws IOException {
+        if (writer.blockBytes() == 1 && !active.isEmpty() && pendingUndo.isEmpty()) {
+            try (SegmentFiles.Handle handle = files.acquire(active)) {
+                FrameReader reader = new FrameReader(active.path(), handle.file(), active.seed(), 1);
+                if (!reader.canRead(end() - 1, end())) {
+                    throw reader.corrupt(end() - 1, active.lastIndex());
+                }
+            }
+        }
+    }
+
     /** Removes the written part of a failed append. Recovery must never find it after later entries. */
     private void undo(PlannedCut beforeAppend, IOException shortage) throws IOException {
         if (active == beforeAppend.segment() && tally.extent().equals(beforeAppend.end())) {
