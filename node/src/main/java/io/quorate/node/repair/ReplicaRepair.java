@@ -47,7 +47,6 @@ final class ReplicaRepair {
     /** Fetched entries are written to the log once they exceed this size, in {@code LogEntry.sizeBytes()}. */
     static final int PART_BYTES = 32 << 20;
 
-    static final long ANSWER_TIMEOUT_MILLIS = 1_000;
     static final long FIRST_PAUSE_MILLIS = 50;
     static final long LONGEST_PAUSE_MILLIS = 2_000;
 
@@ -106,6 +105,7 @@ final class ReplicaRepair {
 
     private final List<LogEntry> fetched = new ArrayList<>();
     private final SnapshotPieces pieces = new SnapshotPieces();
+    private final ReplyTimeout timeout = new ReplyTimeout();
     private final Runnable turn = this::beginTurn;
     private Phase phase = Phase.NEW;
 
@@ -261,8 +261,9 @@ final class ReplicaRepair {
 
     private void awaitAnswer(NodeId peer) {
         long asked = round;
-        timer = loop.schedule(ANSWER_TIMEOUT_MILLIS * NANOS_PER_MILLI, () -> {
+        timer = loop.schedule(timeout.nanos(), () -> {
             if (awaits(asked)) {
+                timeout.onExpired(asked);
                 lossCheck.onTimeout(peer);
                 askNext("node " + peer.value() + " does not answer");
             }
@@ -299,6 +300,7 @@ final class ReplicaRepair {
 
     void onReply(NodeId from, PeerMessage.RepairReply reply) {
         if (!awaits(reply.round())) {
+            timeout.onLateReply(reply.round(), round);
             return;
         }
         timer.cancel();
@@ -503,6 +505,7 @@ final class ReplicaRepair {
 
     void onSnapshotPiece(NodeId from, PeerMessage.RepairSnapshotPiece piece) {
         if (!awaits(piece.round())) {
+            timeout.onLateReply(piece.round(), round);
             return;
         }
         timer.cancel();

@@ -30,6 +30,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.repair.ScrubSettings;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
@@ -879,5 +880,25 @@ class RepairTest {
         assertEquals(
                 Reason.CORRUPT_REPLICA,
                 refusalOf(VirtualCluster.localTail(node, single)).reason());
+    }
+
+    @Test
+    @DisplayName("succeeds although every reply takes longer than the first timeout")
+    void slowReplies() {
+        fill();
+        VirtualNode node = cluster.follower(orders);
+        node.kill();
+        Path sealed = segments(node, 1).get(0);
+        node.disk().corrupt(sealed, 50_000, 0xff);
+        node.disk().lose(Path.of(sealed.toString().replace(".log", ".index")));
+        cluster.network().delay(PeerMessage.RepairReply.class::isInstance, 2_500);
+
+        node.start();
+
+        cluster.await(
+                "the node opens its logs",
+                () -> !node.api().view().localGroups().isEmpty());
+        assertEquals(ReplicaRole.QUARANTINED, view(node, 1).role());
+        awaitRepaired(node, 1);
     }
 }

@@ -9,6 +9,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /** A simulated network that delivers messages in order after a fixed delay, unless a link is cut. */
 final class VirtualNetwork {
@@ -24,6 +26,7 @@ final class VirtualNetwork {
     }
 
     private Tap tap = (from, message) -> {};
+    private ToLongFunction<PeerMessage> delayNanos = message -> DELAY_NANOS;
     private BiPredicate<NodeId, PeerMessage> dropped = (from, message) -> false;
     /** Rewrites messages in transit, for example to imitate another release. */
     interface Dialect {
@@ -44,6 +47,11 @@ final class VirtualNetwork {
     /** Drops the messages that match by sender and content. Replaces the previous rule. */
     void drop(BiPredicate<NodeId, PeerMessage> lost) {
         dropped = lost;
+    }
+
+    /** Delays the messages that match, so that others overtake them. Replaces the previous rule. */
+    void delay(Predicate<PeerMessage> slow, long millis) {
+        delayNanos = message -> slow.test(message) ? millis * 1_000_000 : DELAY_NANOS;
     }
 
     void speak(Dialect other) {
@@ -114,7 +122,7 @@ final class VirtualNetwork {
                 tap.onSend(self, message);
                 if (isConnected(self, to) && !dropped.test(self, message)) {
                     Endpoint target = endpoints.get(to);
-                    time.plan(DELAY_NANOS, () -> {
+                    time.plan(delayNanos.applyAsLong(message), () -> {
                         if (isConnected(self, to) && target.equals(endpoints.get(to))) {
                             target.loop().execute(() -> target.receiver().onMessage(self, message));
                         }
