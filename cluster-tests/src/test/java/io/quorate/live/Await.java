@@ -24,11 +24,14 @@ final class Await {
 
     private Await() {}
 
-    /** Waits for the condition. After {@code limit} it fails with the description and the last exception. */
+    /** Waits for the condition. After {@code limit} it fails with the description, the last exception and the nodes' logs. */
     static void until(String what, Duration limit, Condition condition) {
         Exception last = null;
         long deadline = System.nanoTime() + PATIENCE * limit.toNanos();
+        boolean inTime;
         do {
+            // Read first, so that the condition is checked once more after this JVM has stood still.
+            inTime = System.nanoTime() < deadline;
             try {
                 if (condition.holds()) {
                     return;
@@ -38,10 +41,10 @@ final class Await {
                 last = notYet;
             }
             LockSupport.parkNanos(POLL_NANOS);
-        } while (System.nanoTime() < deadline);
+        } while (inTime);
         fail(
                 "waited " + PATIENCE * limit.toSeconds() + " s until " + what
-                        + (last == null ? "" : "; at last: " + last),
+                        + (last == null ? "" : "; at last: " + last) + LiveCluster.logsOfOpenClusters(),
                 last);
     }
 

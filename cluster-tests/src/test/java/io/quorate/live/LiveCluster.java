@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -35,6 +36,8 @@ final class LiveCluster implements AutoCloseable {
 
     static final Duration START_LIMIT = Duration.ofSeconds(60);
     static final Duration FAILOVER_LIMIT = Duration.ofSeconds(30);
+
+    private static final List<LiveCluster> OPEN = new CopyOnWriteArrayList<>();
 
     private final Path directory;
     private final Map<String, String> settings;
@@ -186,6 +189,7 @@ final class LiveCluster implements AutoCloseable {
             cluster.nodes.add(cluster.new Node(i + 1, ports.get(2 * i), ports.get(2 * i + 1), false));
             cluster.node(i + 1).httpPort = http ? ports.get(2 * size + i) : 0;
         }
+        OPEN.add(cluster);
         cluster.nodes.forEach(Node::start);
         try (QuorateClient client = cluster.connect(Duration.ofSeconds(2))) {
             Await.until("all nodes see each other and the registry has a leader", START_LIMIT, () -> {
@@ -194,7 +198,7 @@ final class LiveCluster implements AutoCloseable {
             });
         } catch (AssertionError failure) {
             cluster.close();
-            throw new AssertionError(failure.getMessage() + cluster.logs(), failure);
+            throw failure;
         }
         return cluster;
     }
@@ -263,12 +267,18 @@ final class LiveCluster implements AutoCloseable {
                         .filter(info -> info.leaderId() != 0 && info.generation() >= leastGeneration));
     }
 
+    static String logsOfOpenClusters() {
+        return OPEN.stream().map(LiveCluster::logs).collect(Collectors.joining());
+    }
+
     /** The end of every node's log, for the message of a failure. */
     String logs() {
         StringBuilder text = new StringBuilder();
         for (Node node : nodes) {
             String log = node.log();
-            text.append("\n--- node ").append(node.id).append(":\n");
+            text.append("\n--- node ")
+                    .append(node.id)
+                    .append(node.process != null && node.process.isAlive() ? ":\n" : ", not running:\n");
             text.append(log.substring(Math.max(0, log.length() - 4_000)));
         }
         return text.toString();
@@ -277,6 +287,7 @@ final class LiveCluster implements AutoCloseable {
     /** Kills all processes. All signals are sent first, so that an interrupted test leaves no process behind. */
     @Override
     public void close() {
+        OPEN.remove(this);
         for (Node node : nodes) {
             if (node.process != null) {
                 node.process.signalKill();
