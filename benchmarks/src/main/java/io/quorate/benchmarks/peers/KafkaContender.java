@@ -96,12 +96,15 @@ record KafkaContender(Path libraries, boolean flushes, int basePort) implements 
                 Math.min(256 << 10, BATCH_BYTES_OF_ALL_PARTITIONS / partitions),
                 "reconnect.backoff.max.ms",
                 100);
-        return new Connected(
-                admin,
-                new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer()),
-                topic,
-                partitions > 1,
-                new AtomicLong());
+        KafkaProducer<byte[], byte[]> producer =
+                new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
+        // A partition that is still being created may refuse a first batch and take the second. The first is then
+        // out of order for ever. So each partition gets one batch alone.
+        for (int partition = 0; partition < partitions; partition++) {
+            producer.send(new ProducerRecord<>(topic, partition, null, new byte[0]));
+        }
+        producer.flush();
+        return new Connected(admin, producer, topic, partitions > 1, new AtomicLong());
     }
 
     private record Connected(
