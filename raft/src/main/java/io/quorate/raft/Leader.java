@@ -55,6 +55,8 @@ final class Leader implements MemberRole {
     private int ticksSinceHeartbeat;
     /** The end of the log when a heartbeat was last due. */
     private long lastIndexAtHeartbeat;
+    /** Whether that heartbeat was left out. */
+    private boolean heartbeatLeftOut;
     /** Number of the latest round of heartbeats; 0 before the first. */
     private long heartbeatRound;
     /** See {@link RaftCore#ticksWithoutCommit}. */
@@ -162,7 +164,8 @@ final class Leader implements MemberRole {
         quiesceWithAll();
         ticksSinceHeartbeat++;
         if (!core.isQuiescent() && ticksSinceHeartbeat >= core.config().heartbeatTicks()) {
-            if (appendsReplaceHeartbeat()) {
+            heartbeatLeftOut = appendsReplaceHeartbeat();
+            if (heartbeatLeftOut) {
                 ticksSinceHeartbeat = 0;
             } else {
                 sendHeartbeats();
@@ -172,17 +175,16 @@ final class Leader implements MemberRole {
     }
 
     /**
-     * Whether leader and followers have heard each other since a heartbeat was last due, and nothing else needs a round.
-     * The followers may then hear nothing for two intervals, which must stay well below their timeout.
+     * Whether new entries stand in for the heartbeat that is due: always if all followers have acknowledged one, and every
+     * other time while they are on their way. So the followers hear from this leader at least every second interval.
      */
     private boolean appendsReplaceHeartbeat() {
-        RaftConfig config = core.config();
+        boolean underWay = !heartbeatLeftOut && log.lastIndex() > lastIndexAtHeartbeat && !missesFollowers();
         return core.isCrowded()
-                && !config.usesLeases()
-                && 4 * config.heartbeatTicks() <= config.electionTimeoutTicks()
+                && core.config().hasTimeToSpare()
                 && reads.isEmpty()
                 && transfer.isEmpty()
-                && replication.haveAcknowledgedAfter(lastIndexAtHeartbeat);
+                && (underWay || replication.haveAcknowledgedAfter(lastIndexAtHeartbeat));
     }
 
     @Override

@@ -173,6 +173,11 @@ public record RaftConfig(
                 groups);
     }
 
+    /** Whether a heartbeat and a tick may each come one heartbeat interval late without harm. Leases need exact time. */
+    public boolean hasTimeToSpare() {
+        return !usesLeases() && 4 * heartbeatTicks <= electionTimeoutTicks;
+    }
+
     boolean usesLeases() {
         return leaseTicks > 0;
     }

@@ -92,6 +92,19 @@ class CrowdedMemberTest {
     }
 
     @Test
+    @DisplayName("sends every second heartbeat while new entries are on their way")
+    void slowAcknowledgements() {
+        RaftCore leader = crowdedLeader(CONFIG);
+        commit(leader, N2, N3);
+        interval(leader);
+
+        for (int heartbeats : List.of(2, 0, 2, 0, 2)) {
+            commit(leader);
+            assertEquals(heartbeats, interval(leader, N2, N3));
+        }
+    }
+
+    @Test
     @DisplayName("keeps its heartbeats if they renew a lease")
     void leases() {
         RaftCore leader = crowdedLeader(CONFIG.withLeases(TIMEOUT / 2));

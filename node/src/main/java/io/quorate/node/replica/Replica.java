@@ -114,6 +114,11 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** Whether this replica gets no ticks because it waits for its turn to campaign. */
     private boolean queued;
 
+    /** This many ticks may be put off, and then counted together. Each visit of the core misses the processor's caches. */
+    private int deferrableTicks;
+
+    private int deferredTicks;
+
     /** The last tick that the core has counted, or knows to be left out. */
     private long lastTick;
 
@@ -346,10 +351,32 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         lastTick = number;
         core.setCrowded(crowded);
         if (state == State.RUNNING) {
-            run(this::tick);
+            run(this::countTicks);
         }
+        deferredTicks = 0;
+        boolean steady = crowded && core.leader().isPresent() && !core.isAboutToCampaign();
+        deferrableTicks =
+                steady && context.raft().hasTimeToSpare() ? context.raft().heartbeatTicks() - 1 : 0;
         ticked &= state == State.RUNNING;
         return ticked;
+    }
+
+    /** Puts this tick off, if that is allowed. Returns whether it was. */
+    boolean defersTick(long number) {
+        if (deferredTicks >= deferrableTicks || number != lastTick + 1) {
+            return false;
+        }
+        lastTick = number;
+        deferredTicks++;
+        return true;
+    }
+
+    /** A deferred tick never begins a campaign, because {@link TickedReplicas} has not admitted one. */
+    private void countTicks() {
+        tick();
+        for (int i = 0; i < deferredTicks && !core.isAboutToCampaign(); i++) {
+            tick();
+        }
     }
 
     private void tick() {
@@ -407,6 +434,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** Tells the core that a node has been silent for this many ticks. */
     void silent(NodeId node, int ticks) {
         restUntil(context.turns().ticked().lastTick());
+        deferrableTicks = 0;
         if (state == State.RUNNING) {
             run(() -> {
                 membersOn(node).forEach(member -> core.silent(member, ticks));
@@ -430,6 +458,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** The connection to a node broke. */
     public void disconnected(NodeId node) {
         restUntil(context.turns().ticked().lastTick());
+        deferrableTicks = 0;
         runInput(() -> membersOn(node).forEach(core::disconnected));
     }
 

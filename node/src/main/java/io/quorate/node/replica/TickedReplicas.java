@@ -94,7 +94,9 @@ public final class TickedReplicas {
             campaigns++;
         }
         for (Replica replica : all) {
-            if (replica.wantsToCampaign() && ++campaigns > crowdLimit(replica)) {
+            if (replica.defersTick(ticks)) {
+                awake.add(replica);
+            } else if (replica.wantsToCampaign() && ++campaigns > crowdLimit(replica)) {
                 replica.setQueued(true);
                 queued.add(replica);
             } else {
