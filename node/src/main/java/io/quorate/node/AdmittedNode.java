@@ -371,7 +371,7 @@ final class AdmittedNode {
         metadata.begin();
         awaitCurrentRegistry();
         duties.onRegistryChanged();
-        journal.started(settings, diskId, metadata.replica(), replicas);
+        journal.started(settings, diskId, ticked);
         ticks.start();
         timers.repeat(Job.HOUSEKEEPING, settings.housekeepingMillis(), () -> {
             all.housekeep();

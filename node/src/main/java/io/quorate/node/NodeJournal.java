@@ -8,9 +8,9 @@ import io.quorate.node.events.FlightRecorder;
 import io.quorate.node.events.FollowerLag;
 import io.quorate.node.events.RefusalCounts;
 import io.quorate.node.group.ReplicaObserver;
-import io.quorate.node.hosting.LocalReplicas;
 import io.quorate.node.metadata.TopicState;
 import io.quorate.node.replica.Replica;
+import io.quorate.node.replica.TickedReplicas;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.time.ClusterClock;
@@ -48,29 +48,27 @@ final class NodeJournal {
         return lag;
     }
 
-    void started(NodeSettings settings, long diskId, Replica registry, LocalReplicas replicas) {
+    void started(NodeSettings settings, long diskId, TickedReplicas replicas) {
         recorder.record(
                 EventKind.NODE_STARTED,
                 0,
                 "node " + settings.nodeId().value() + " of " + settings.clusterId() + ", disk id "
                         + Long.toHexString(diskId));
-        watchFollowers(registry, replicas);
+        watchFollowers(replicas);
     }
 
-    private void watchFollowers(Replica registry, LocalReplicas replicas) {
+    private void watchFollowers(TickedReplicas replicas) {
         timer = loop.schedule(FollowerLag.INTERVAL_MILLIS * 1_000_000, () -> {
-            look(registry);
-            replicas.forEachRunning(this::look);
+            replicas.visitActive(this::look);
             lag.endOfRound();
             clocks.look(time.view());
-            watchFollowers(registry, replicas);
+            watchFollowers(replicas);
         });
     }
 
-    private void look(Replica replica) {
-        if (replica.isRunning() && replica.core().role() == RaftCore.Role.LEADER) {
-            lag.look(replica.name().groupId(), replica.core());
-        }
+    private boolean look(Replica replica) {
+        return replica.core().role() == RaftCore.Role.LEADER
+                && lag.look(replica.name().groupId(), replica.core());
     }
 
     void onPeer(NodeId peer, boolean connected) {

@@ -89,6 +89,10 @@ final class Follower implements MemberRole {
         }
     }
 
+    void postponeCampaign() {
+        timer.restart();
+    }
+
     /** Committed entries are in the log of every later leader (paper §5.4.3), so the commit index counts, too. */
     private long verifiedIndex() {
         return Math.max(verifiedIndex, log.commitIndex());

@@ -140,7 +140,7 @@ public final class RaftCore {
      * entries and commits follow the same rules either way. A crowded member saves messages:
      *
      * <ul>
-     *   <li>An append that all followers have acknowledged takes the place of the next heartbeat.
+     *   <li>New entries take the place of the next heartbeat; of every second one until all followers acknowledge them.
      *   <li>The group quiesces after one heartbeat interval.
      *   <li>It also quiesces while a minority is absent. The driver must then {@link #wake} the leader now and then;
      *       see {@link #missesFollowers}.
@@ -149,6 +149,13 @@ public final class RaftCore {
      */
     public void setCrowded(boolean crowded) {
         core.setCrowded(crowded);
+    }
+
+    /** Gives a follower a whole election timeout from now on, so that another member of a new group campaigns first. */
+    public void postponeCampaign() {
+        if (core.role() instanceof Follower follower) {
+            follower.postponeCampaign();
+        }
     }
 
     /** This many ticks were left out because this member was quiescent. They add to the silence of absent followers. */

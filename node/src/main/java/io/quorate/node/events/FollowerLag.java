@@ -58,8 +58,12 @@ public final class FollowerLag {
         this.recorder = recorder;
     }
 
-    /** Checks the followers of one group. Call it for every replica that leads, then call {@link #endOfRound}. */
-    public void look(long groupId, RaftCore core) {
+    /**
+     * Checks the followers of one group. Call it for every replica that leads, then call {@link #endOfRound}.
+     *
+     * @return false if the group needs no further check until it wakes
+     */
+    public boolean look(long groupId, RaftCore core) {
         LedGroup led = groups.get(groupId);
         if (led == null || led.term != core.term()) {
             led = new LedGroup(core.term(), core.commitIndex());
@@ -67,13 +71,14 @@ public final class FollowerLag {
         }
         led.seen = true;
         if (core.isQuiescent() && led.allCaughtUp() && !core.missesFollowers()) {
-            return; // A group is idle only if its followers have everything, or are absent.
+            return false; // A group is idle only if its followers have everything, or are absent.
         }
         for (FollowerStatus status : core.followers()) {
             Follower follower = led.followers.computeIfAbsent(status.follower(), node -> new Follower());
             look(groupId, led, follower, status, core.lastIndex());
         }
         led.lastIndex = core.lastIndex();
+        return true;
     }
 
     private void look(long groupId, LedGroup led, Follower follower, FollowerStatus status, long lastIndex) {

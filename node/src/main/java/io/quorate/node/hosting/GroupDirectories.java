@@ -250,9 +250,16 @@ public final class GroupDirectories {
      * @throws StorageException if the disk fails
      */
     public List<Long> groups() {
+        Set<Long> groups = new TreeSet<>(journal.groups());
+        groups.addAll(groupsWithDirectory());
+        return List.copyOf(groups);
+    }
+
+    /** Like {@link #groups}, without the logs that only the journal has. */
+    public List<Long> groupsWithDirectory() {
         Path all = Objects.requireNonNull(dataDirectory.groupDirectory(0).getParent());
         try {
-            Set<Long> groups = new TreeSet<>(journal.groups());
+            Set<Long> groups = new TreeSet<>();
             for (String name : disk.list(all)) {
                 if (GROUP_NAME.matcher(name).matches()) {
                     groups.add(Long.parseLong(name));

@@ -222,7 +222,7 @@ public final class LocalReplicas {
         Wanted wanted = slot.wanted;
         slot.state = new HostingState.Open(partition);
         RaftCore core = partition.replica().core();
-        partition.replica().run(() -> giveHeadStart(core, headStartTicks(wanted, core)));
+        partition.replica().run(() -> FirstCampaign.schedule(context, wanted, core, slots.size()));
         LOG.debug("{}: opened on {}, last index {}", wanted.name(), context.self(), core.lastIndex());
     }
 
@@ -253,29 +253,6 @@ public final class LocalReplicas {
                         },
                         closed -> then.run(),
                         fault -> then.run());
-    }
-
-    /** How much of its first election timeout a replica skips. Pre-vote keeps it from disturbing an existing leader. */
-    private int headStartTicks(Wanted wanted, RaftCore core) {
-        // A new group elects its first leader at once anyway. With leases the timeout is a promise to the last leader.
-        if (core.lastIndex() == 0 || context.raft().leaseTicks() > 0) {
-            return 0;
-        }
-        int timeoutTicks = context.raft().electionTimeoutTicks();
-        if (slots.size() > context.raft().crowdLimit()
-                && context.locator().leaderOf(wanted.name()).isPresent()) {
-            // The leader is probably idle, and the pre-vote wakes it. Thousands of replicas need not count down first.
-            return 2 * timeoutTicks;
-        }
-        // After a restart of the whole cluster each preferred leader campaigns first, which spreads the leaderships.
-        return wanted.preferred().equals(context.self()) ? timeoutTicks * 3 / 4 : 0;
-    }
-
-    /** Leaves the last tick to the node, which paces the campaigns. */
-    private static void giveHeadStart(RaftCore core, int ticks) {
-        for (int tick = 0; tick < ticks && !core.isAboutToCampaign(); tick++) {
-            core.tick();
-        }
     }
 
     private void onUnusable(ReplicaSlot slot, Throwable fault) {

@@ -87,7 +87,8 @@ final class LogTrimmer {
     /** Each replica seals on its own, because segment boundaries are not replicated. */
     private void sealOldSegment() {
         Replica replica = partition.replica();
-        if (replica.isRunning() && !replica.isBeingReplaced()) {
+        boolean deletesRecords = retention.millis() > 0 || partition.machine().lowWatermark() > 0;
+        if (deletesRecords && replica.isRunning() && !replica.isBeingReplaced()) {
             List<SegmentInfo> segments = replica.store().segments();
             if (retention.seals(
                     segments.get(segments.size() - 1),
@@ -121,6 +122,9 @@ final class LogTrimmer {
             return;
         }
         List<SegmentInfo> segments = partition.replica().store().segments();
+        if (segments.size() == 1) {
+            return; // Only sealed segments are deleted.
+        }
         long earliest = time.earliestMillis();
         long lowWatermark = retention.lowWatermark(segments, applied, machine.lowWatermark(), earliest);
         // A gain of one entry may be just the previous trim. Dropping that would take another trim, without end.

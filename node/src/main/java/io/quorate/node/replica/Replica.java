@@ -16,6 +16,7 @@ import io.quorate.node.group.GroupName;
 import io.quorate.node.group.MemberId;
 import io.quorate.node.group.StateMachine;
 import io.quorate.node.group.UnreadableLogException;
+import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.FollowerStatus;
 import io.quorate.raft.InvariantViolation;
@@ -81,6 +82,11 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     }
 
     private final ReplicaContext context;
+
+    /** The loop of {@link #context} and the tenure of {@link #core}. Every message needs both. */
+    private final GuardedLoop loop;
+
+    private int tenure;
     private final GroupName name;
     private final LogStore store;
     private final Function<GroupLog, RaftCore> cores;
@@ -136,15 +142,16 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
             StateMachine machine,
             ReplicaListener listener) {
         this.context = sharedContext.ofReplica(this::onBug);
+        this.loop = context.loop();
         this.name = name;
         this.store = recovered.store();
         this.cores = cores;
         this.machine = machine;
         this.listener = listener;
-        this.access = new LogAccess(context.loop(), store, this::onLogQuiet);
+        this.access = new LogAccess(loop, store, this::onLogQuiet);
         this.snapshots = new SnapshotTaker(
                 context.self(),
-                context.loop(),
+                loop,
                 context.backgroundExecutor(),
                 context.observer(),
                 name,
@@ -173,6 +180,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     private void begin(GroupLog recovered) {
         core = cores.apply(recovered);
+        tenure = MemberId.tenure(core.self());
         fitness = new LeaderFitness(
                 context.disk(),
                 core,
@@ -186,7 +194,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
                 this,
                 core,
                 new PeerOutbox(context.transport(), name, core.self()));
-        readFaults = new ReadFaults(context.loop().clock(), store, log);
+        readFaults = new ReadFaults(loop.clock(), store, log);
         EntryId snapshotEnd = recovered.snapshotEnd();
         boolean known = snapshotEnd.index() > 0 && store.damage().isEmpty();
         if (known) {
@@ -211,13 +219,13 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
      * cannot be applied or a bug must not harm other groups.
      */
     public void run(Runnable step) {
-        context.loop().run(step);
+        loop.run(step);
     }
 
     /** Like {@link #run}, for a step with a result. Returns the result of {@code otherwise} if the step throws. */
     public <T> T answer(Supplier<T> step, Supplier<T> otherwise) {
         try {
-            return context.loop().call(step);
+            return loop.call(step);
         } catch (RuntimeException | InvariantViolation bug) {
             // The loop has already failed this replica.
             return otherwise.get();
@@ -401,6 +409,10 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         return state == State.RUNNING && core.isAboutToCampaign() && !isRegistry();
     }
 
+    boolean isTicked() {
+        return ticked;
+    }
+
     boolean isRegistry() {
         return name.groupId() == GroupName.METADATA.groupId();
     }
@@ -447,7 +459,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** Whether a message is for this member, and not for another tenure of this node. */
     public boolean isMeant(PeerMessage.ForGroup message) {
-        return message.toStay() == MemberId.tenure(core.self());
+        return message.toStay() == tenure;
     }
 
     /** @param from the sender's {@link MemberId} */
@@ -668,7 +680,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** Runs a task again after a pause, in which disk space or open files may become available. */
     public void afterShortage(Runnable again) {
-        context.loop().schedule(SHORTAGE_PAUSE_NANOS, again);
+        loop.schedule(SHORTAGE_PAUSE_NANOS, again);
     }
 
     /** Puts the replica in quarantine if a read has found damage in its log. */
@@ -753,7 +765,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** Handles a message with entries that this release cannot read. They are neither stored nor acknowledged. */
     public void stepUnreadable(NodeId from, PeerMessage.Unreadable message) {
-        if (state == State.RUNNING && message.toStay() == MemberId.tenure(core.self())) {
+        if (state == State.RUNNING && message.toStay() == tenure) {
             UnreadableLogException why =
                     new UnreadableLogException(message.what() + ", which this release does not know;" + " start node "
                             + context.self().value() + " with the release that the other nodes run");

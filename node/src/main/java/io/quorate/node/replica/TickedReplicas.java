@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Delivers ticks to the replicas of a node, except those whose group is idle. An idle replica costs no time. Any input
@@ -32,6 +33,9 @@ public final class TickedReplicas {
 
     /** The replicas that wait for their turn to campaign. */
     private final Set<Replica> queued = new LinkedHashSet<>();
+
+    /** The replicas that {@link #visitActive} will visit. */
+    private final Set<Replica> active = new LinkedHashSet<>();
 
     /** The group that was last checked for absent followers. */
     private long checkedGroup = -1;
@@ -71,6 +75,7 @@ public final class TickedReplicas {
         idle.remove(replica.name().groupId());
         queued.remove(replica);
         awake.add(replica);
+        active.add(replica);
     }
 
     /** Forgets a replica that has failed or stopped. If it is awake, it drops out at the next tick. */
@@ -90,6 +95,7 @@ public final class TickedReplicas {
             Replica next = queued.iterator().next();
             queued.remove(next);
             next.setQueued(false);
+            active.add(next);
             deliver(next, replicas);
             campaigns++;
         }
@@ -135,6 +141,15 @@ public final class TickedReplicas {
                 next.getValue().wake();
             }
         }
+    }
+
+    /**
+     * Visits the running replicas that were awake since the last call, so that idle ones cost nothing.
+     *
+     * @param visitor returns true to see the replica next time even if it is idle
+     */
+    public void visitActive(Predicate<Replica> visitor) {
+        active.removeIf(replica -> !(replica.isRunning() && visitor.test(replica)) && !replica.isTicked());
     }
 
     /** The number of the latest tick. */

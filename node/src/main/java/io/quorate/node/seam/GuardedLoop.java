@@ -18,8 +18,8 @@ import java.util.function.Supplier;
 public final class GuardedLoop implements EventLoop {
     private final EventLoop loop;
     private final Consumer<Throwable> onFatal;
-    /** The loop of the whole node if this is the view of a part; otherwise empty. */
-    private final Optional<GuardedLoop> whole;
+    /** The loop of the whole node if this is the view of a part; otherwise this loop. */
+    private final GuardedLoop whole;
 
     private boolean halted;
 
@@ -31,7 +31,7 @@ public final class GuardedLoop implements EventLoop {
     private GuardedLoop(EventLoop loop, Consumer<Throwable> onFatal, Optional<GuardedLoop> whole) {
         this.loop = loop;
         this.onFatal = onFatal;
-        this.whole = whole;
+        this.whole = whole.orElse(this);
     }
 
     /**
@@ -67,7 +67,7 @@ public final class GuardedLoop implements EventLoop {
 
     /** Whether the node has halted, so that no task runs any more. */
     public boolean halted() {
-        return whole.isPresent() ? whole.get().halted() : halted;
+        return whole == this ? halted : whole.halted();
     }
 
     /** Runs a task here and now, unless halted. */
@@ -116,7 +116,7 @@ public final class GuardedLoop implements EventLoop {
                 return;
             } catch (RuntimeException | Error bug) {
                 fail(bug);
-                if (whole.isPresent()) {
+                if (whole != this) {
                     execute(() -> onFailed.accept(new StorageException(Path.of("."), "the work has failed", bug)));
                 }
                 return;
@@ -131,7 +131,7 @@ public final class GuardedLoop implements EventLoop {
     }
 
     private void end(Throwable bug) {
-        if (whole.isEmpty()) {
+        if (whole == this) {
             halt(bug);
         } else if (bug instanceof RuntimeException || bug instanceof InvariantViolation) {
             onFatal.accept(bug);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.EventKind;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.message.PreVoteRequest;
@@ -91,5 +92,39 @@ class CrowdedNodesTest {
         assertTrue(leaders()
                 .flatMap(group -> group.followers().stream())
                 .allMatch(follower -> follower.lagEntries() == 0 && follower.silentMillis() < 400));
+    }
+
+    @Test
+    @DisplayName("elect the preferred leaders of a new topic at once")
+    void preferredLeadersFirst() {
+        cluster.create("payments", 12, 3, 0).value();
+        cluster.run(10_000);
+
+        assertEquals(
+                Collections.nCopies(12, 1L),
+                cluster.node(1).api().view().localGroups().stream()
+                        .filter(group -> group.topic().equals("payments"))
+                        .map(ClusterView.GroupView::generation)
+                        .toList());
+    }
+
+    @Test
+    @DisplayName("report the lag of a follower in a group that was idle before and after the append")
+    void lagBetweenRests() {
+        cluster.run(30_000);
+        TopicPartition partition = new TopicPartition("orders", 0);
+        int leader = cluster.leader(partition).id().value();
+        long group = leaders()
+                .filter(view -> view.partition() == 0)
+                .findFirst()
+                .orElseThrow()
+                .groupId();
+        cluster.follower(partition).crash();
+
+        cluster.append(partition, plain("missed"));
+        cluster.run(6_000);
+
+        assertTrue(
+                cluster.events(leader, EventKind.FOLLOWER_LAGS).stream().anyMatch(event -> event.groupId() == group));
     }
 }

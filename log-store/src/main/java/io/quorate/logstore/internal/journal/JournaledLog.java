@@ -30,6 +30,8 @@ public final class JournaledLog {
     /** The round for which this log was last listed as changed. */
     private long listedRound;
 
+    private boolean isDiscarded;
+
     /** The round with the last new entry, term, vote or cut. */
     private volatile long neededRound;
 
@@ -193,7 +195,12 @@ public final class JournaledLog {
         set(young.replay(update));
     }
 
+    boolean isDiscarded() {
+        return isDiscarded;
+    }
+
     void discard() {
+        isDiscarded = true;
         settler = null;
         set(YoungEntries.NONE);
     }

@@ -68,7 +68,7 @@ final class LogTable {
 
     /** A removed log stays removed, even if its store is still in use. */
     synchronized void noteChanged(JournaledLog log) {
-        if (logs.get(log.groupId()) == log) {
+        if (!log.isDiscarded()) {
             changed.put(log.groupId(), log);
         }
     }

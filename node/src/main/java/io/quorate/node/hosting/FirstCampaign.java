@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.hosting;
+
+import io.quorate.node.hosting.LocalReplicas.Wanted;
+import io.quorate.node.replica.ReplicaContext;
+import io.quorate.raft.RaftCore;
+
+/** Decides when a replica that was just opened campaigns. Pre-vote keeps it from disturbing an existing leader. */
+final class FirstCampaign {
+    private FirstCampaign() {}
+
+    /** @param replicas the number of replicas on this node */
+    static void schedule(ReplicaContext context, Wanted wanted, RaftCore core, int replicas) {
+        boolean isCrowded = replicas > context.raft().crowdLimit();
+        boolean isPreferred = wanted.preferred().equals(context.self());
+        int timeoutTicks = context.raft().electionTimeoutTicks();
+        if (core.lastIndex() == 0) {
+            // A new group elects at once. Among many groups, moving random leaders to their places would take long.
+            if (isCrowded && !isPreferred) {
+                core.postponeCampaign();
+            }
+            return;
+        }
+        if (context.raft().leaseTicks() > 0) {
+            return; // The timeout is a promise to the last leader.
+        }
+        if (isCrowded && context.locator().leaderOf(wanted.name()).isPresent()) {
+            // The leader is probably idle, and the pre-vote wakes it. Thousands of replicas need not count down first.
+            skip(core, 2 * timeoutTicks);
+        } else if (isPreferred) {
+            // After a restart of the whole cluster, this spreads the leaderships.
+            skip(core, timeoutTicks * 3 / 4);
+        }
+    }
+
+    /** Leaves the last tick to the node, which paces the campaigns. */
+    private static void skip(RaftCore core, int ticks) {
+        for (int tick = 0; tick < ticks && !core.isAboutToCampaign(); tick++) {
+            core.tick();
+        }
+    }
+}
