@@ -97,9 +97,10 @@ public final class PartitionComparison {
             series.warmUp();
         }
         for (int round = 0; round < rounds; round++) {
-            for (Series series : all) {
+            // The order rotates, because the last log of a round meets the warmest client.
+            for (int place = 0; place < all.size(); place++) {
                 awaitQuiet();
-                series.takeTurn();
+                all.get((round + place) % all.size()).takeTurn();
             }
         }
         for (Series series : all) {
