@@ -401,6 +401,11 @@ public final class LogStore implements AutoCloseable {
         writes.force();
     }
 
+    /** The fault that has ended this store, perhaps in the background. Never blocks. Any thread. */
+    public Optional<StorageException> failure() {
+        return files.failure();
+    }
+
     /** The directory with the log's files. */
     public Path directory() {
         return directory;

@@ -181,6 +181,13 @@ final class StoreFiles {
         return ifMade();
     }
 
+    Optional<StorageException> failure() {
+        Open now = open;
+        return now == null
+                ? Optional.ofNullable(creationFailure)
+                : now.background().failure();
+    }
+
     void checkAlive() {
         if (open != null || creationFailure != null) {
             alive();

@@ -635,8 +635,11 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         return upkeep;
     }
 
-    /** Retries the snapshots that wait for disk space. */
+    /** Notices faults of background work, which an idle log would hide. Retries snapshots that wait for disk space. */
     public void housekeep() {
+        if (state == State.RUNNING && access.isOpen()) {
+            run(() -> store.failure().ifPresentOrElse(this::fail, this::checkForDamage));
+        }
         if (state == State.RUNNING) {
             run(snapshots::saveNext);
         }

@@ -5,6 +5,7 @@ import static io.quorate.node.cluster.VirtualCluster.plain;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.TopicPartition;
@@ -126,5 +127,45 @@ class CrowdedNodesTest {
 
         assertTrue(
                 cluster.events(leader, EventKind.FOLLOWER_LAGS).stream().anyMatch(event -> event.groupId() == group));
+    }
+
+    @Test
+    @DisplayName("replace the unheard leader of a busy group in the usual time, although they count ticks together")
+    void timeoutOfBusyGroup() {
+        cluster.run(30_000);
+        TopicPartition partition = new TopicPartition("orders", 0);
+        VirtualNode leader = cluster.leader(partition);
+        VirtualNode follower = cluster.follower(partition);
+        long generation = VirtualCluster.marks(follower, partition).generation();
+        cluster.append(partition, plain("last"));
+        long since = cluster.nowMillis();
+
+        cluster.network().drop((from, message) -> from.equals(leader.id()) && message instanceof PeerMessage.ForGroup);
+        cluster.await(
+                "an election", () -> VirtualCluster.marks(follower, partition).generation() > generation);
+
+        long ticks = (cluster.nowMillis() - since) / VirtualCluster.TICK_MILLIS;
+        int timeout = VirtualCluster.RAFT.electionTimeoutTicks();
+        int interval = VirtualCluster.RAFT.heartbeatTicks();
+        assertTrue(ticks >= timeout - interval && ticks <= 2L * timeout + interval, ticks + " ticks");
+    }
+
+    @Test
+    @DisplayName("report an idle replica as failed if its entries could not be settled")
+    void failureInTheBackground() {
+        cluster.run(30_000);
+        VirtualNode node = cluster.node(1);
+        long group = node.api().view().localGroups().get(0).groupId();
+        cluster.append(new TopicPartition("orders", 0), plain("x".repeat(20_000)));
+        cluster.run(500);
+        node.disk().inject(SimulatedDisk.Operation.FORCE, path -> path.startsWith("/data/groups/" + group));
+
+        for (int other = 1; other < 20; other++) {
+            cluster.append(new TopicPartition("orders", other), plain("x".repeat(20_000)));
+        }
+
+        cluster.await(
+                "the replica has failed",
+                () -> node.api().view().localGroups().get(0).role() == ClusterView.ReplicaRole.FAILED);
     }
 }

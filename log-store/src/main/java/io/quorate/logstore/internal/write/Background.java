@@ -2,6 +2,7 @@
 package io.quorate.logstore.internal.write;
 
 import io.quorate.logstore.StorageException;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +69,10 @@ public final class Background {
         synchronized (gate) {
             return skippedSteps;
         }
+    }
+
+    public Optional<StorageException> failure() {
+        return Optional.ofNullable(failure);
     }
 
     public boolean isAlive() {
