@@ -108,6 +108,16 @@ class RepairTest {
         return at;
     }
 
+    /** Without its sidecar, the damaged segment is read at the next start. */
+    private VirtualNode killAndDamageFollower() {
+        VirtualNode node = cluster.follower(orders);
+        node.kill();
+        Path sealed = segments(node, 1).get(0);
+        node.disk().corrupt(sealed, 50_000, 0xff);
+        node.disk().lose(Path.of(sealed.toString().replace(".log", ".index")));
+        return node;
+    }
+
     private void awaitRepaired(VirtualNode node, long group) {
         cluster.await(node.id() + " is repaired", () -> List.of(ReplicaRole.FOLLOWER, ReplicaRole.LEADER)
                 .contains(view(node, group).role()));
@@ -134,11 +144,7 @@ class RepairTest {
     @DisplayName("RF-37 a replica that finds damage at its start is repaired from its peers before it serves")
     void sealedSegmentAtStart() {
         fill();
-        VirtualNode node = cluster.follower(orders);
-        node.kill();
-        Path sealed = segments(node, 1).get(0);
-        node.disk().corrupt(sealed, 50_000, 0xff);
-        node.disk().lose(Path.of(sealed.toString().replace(".log", ".index")));
+        VirtualNode node = killAndDamageFollower();
 
         node.start();
         cluster.await("the replica is quarantined", () -> node.api().view().localGroups().stream()
@@ -886,11 +892,7 @@ class RepairTest {
     @DisplayName("succeeds although every reply takes longer than the first timeout")
     void slowReplies() {
         fill();
-        VirtualNode node = cluster.follower(orders);
-        node.kill();
-        Path sealed = segments(node, 1).get(0);
-        node.disk().corrupt(sealed, 50_000, 0xff);
-        node.disk().lose(Path.of(sealed.toString().replace(".log", ".index")));
+        VirtualNode node = killAndDamageFollower();
         cluster.network().delay(PeerMessage.RepairReply.class::isInstance, 2_500);
 
         node.start();
