@@ -99,7 +99,8 @@ class CrowdedNodesTest {
     @DisplayName("elect the preferred leaders of a new topic at once")
     void preferredLeadersFirst() {
         cluster.create("payments", 12, 3, 0).value();
-        cluster.run(10_000);
+        // Long enough to move every misplaced leader of both topics, which would raise its generation.
+        cluster.run(60_000);
 
         assertEquals(
                 Collections.nCopies(12, 1L),
