@@ -8,6 +8,7 @@ import io.quorate.logstore.internal.format.SegmentList;
 import io.quorate.logstore.internal.inspect.OverlayDisk;
 import io.quorate.logstore.internal.journal.JournaledLog;
 import io.quorate.logstore.internal.log.KnownDamage;
+import io.quorate.logstore.internal.log.SegmentedLog;
 import io.quorate.logstore.internal.recovery.Repair;
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.NoHandleException;
@@ -50,6 +51,9 @@ import java.util.concurrent.Executor;
 public final class LogStore implements AutoCloseable {
     /** The initial value of a digest. */
     public static final long DIGEST_OF_NOTHING = FrameFormat.NO_ENTRIES;
+
+    /** {@link #expect} ignores fewer bytes than this. */
+    public static final int WORTH_EXPECTING_BYTES = SegmentedLog.WORTH_EXPECTING_BYTES;
 
     private static final int IN_MEMORY_BUFFER_BYTES = 64 << 10;
     private static final RecoveryReport WITHOUT_FILES = new RecoveryReport(false, 0, -1, false, 0, 0, 0, 0);
@@ -431,11 +435,7 @@ public final class LogStore implements AutoCloseable {
     /** Whether an existing segment starts at this index. Any thread. */
     public boolean isSegmentStart(long index) {
         Open now = files.ifMade().orElse(null);
-        if (now == null) {
-            return index == 1;
-        }
-        SegmentList segments = now.log().segments();
-        return segments.get(segments.ofIndex(index)).baseIndex() == index;
+        return now == null ? index == 1 : now.log().segments().hasStartAt(index);
     }
 
     /** Like {@link #trimPrefix(long, long)}, for a log that does not have to keep any records. */

@@ -13,8 +13,11 @@ public final class SegmentList {
     /** Highest timestamp of each sealed segment and all before it. */
     private final long[] maxTimestamps;
 
+    private final long activeBaseIndex;
+
     public SegmentList(List<Segment> segments) {
         this.segments = List.copyOf(segments);
+        this.activeBaseIndex = segments.get(segments.size() - 1).baseIndex();
         this.maxTimestamps = new long[segments.size() - 1];
         long max = Long.MIN_VALUE;
         for (int i = 0; i < maxTimestamps.length; i++) {
@@ -63,6 +66,11 @@ public final class SegmentList {
         List<Segment> shrunk = new ArrayList<>(segments.subList(0, ofIndex(newActive.baseIndex())));
         shrunk.add(newActive);
         return new SegmentList(shrunk);
+    }
+
+    /** Whether a segment starts at this index. Replicas ask for each entry, and most lie inside the active segment. */
+    public boolean hasStartAt(long index) {
+        return index <= activeBaseIndex && segments.get(ofIndex(index)).baseIndex() == index;
     }
 
     /** The last segment whose first index is not above {@code index}, or the first. */

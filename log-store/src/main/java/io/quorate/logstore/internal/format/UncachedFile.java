@@ -43,6 +43,11 @@ public final class UncachedFile implements DiskFile {
             this.blockBytes = blockBytes;
         }
 
+        /** Forgets the bytes that it holds, and keeps the memory. */
+        void clear() {
+            file = null;
+        }
+
         boolean holds(DiskFile wanted, long at) {
             return file == wanted && at >= position && at < position + blocks.limit();
         }

@@ -2,9 +2,7 @@
 package io.quorate.logstore.internal.journal;
 
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -12,7 +10,9 @@ import java.util.TreeSet;
 /** The whole content of the journal in memory, and the changes that the next round takes. Its lock is never held during I/O. */
 final class LogTable {
     private final TreeMap<Long, JournaledLog> logs = new TreeMap<>();
-    private final Map<Long, JournaledLog> changed = new LinkedHashMap<>();
+    /** Each log is here once at most. Those that were removed meanwhile are skipped. */
+    private final List<JournaledLog> changed = new ArrayList<>();
+
     private final TreeSet<Long> gone = new TreeSet<>();
     private long youngBytes;
     private long openRound = 1;
@@ -35,7 +35,7 @@ final class LogTable {
             return 0;
         }
         log.discard();
-        changed.remove(groupId);
+
         gone.add(groupId);
         return openRound;
     }
@@ -66,18 +66,21 @@ final class LogTable {
         return openRound;
     }
 
-    /** A removed log stays removed, even if its store is still in use. */
+    /** Call once per log and round. */
     synchronized void noteChanged(JournaledLog log) {
-        if (!log.isDiscarded()) {
-            changed.put(log.groupId(), log);
-        }
+        changed.add(log);
     }
 
     /** Takes the changes since the last round. Removals come first, because a group may have a new log already. */
     synchronized Round takeChanges() {
         List<LogUpdate> updates = new ArrayList<>(changed.size());
         gone.forEach(groupId -> updates.add(LogUpdate.gone(groupId)));
-        changed.values().forEach(log -> updates.add(log.takeUpdate(false)));
+        for (JournaledLog log : changed) {
+            // A removed log stays removed, even if its store is still in use.
+            if (!log.isDiscarded()) {
+                updates.add(log.takeUpdate(false));
+            }
+        }
         return close(updates);
     }
 

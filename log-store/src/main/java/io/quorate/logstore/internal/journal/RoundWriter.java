@@ -47,10 +47,15 @@ final class RoundWriter {
             }
             int inSector = bytesInBlock % Sectors.CONTENT_BYTES;
             int step = Math.min(count - done, Sectors.CONTENT_BYTES - inSector);
-            block.put(bytesInBlock / Sectors.CONTENT_BYTES * Sectors.BYTES + inSector, source, offset + done, step);
+            block.put(placeOf(bytesInBlock), source, offset + done, step);
             bytesInBlock += step;
             done += step;
         }
+    }
+
+    /** The place of a block's nth byte of content. */
+    private static int placeOf(int contentByte) {
+        return contentByte / Sectors.CONTENT_BYTES * Sectors.BYTES + contentByte % Sectors.CONTENT_BYTES;
     }
 
     /** Writes the rest of the round, without forcing it. */
@@ -65,6 +70,9 @@ final class RoundWriter {
     private void endBlock() throws IOException {
         byte[] sum = parity.array();
         byte[] bytes = block.array();
+        if (bytesInBlock < Sectors.BLOCK_CONTENT_BYTES) {
+            Arrays.fill(bytes, placeOf(bytesInBlock), bytes.length, (byte) 0);
+        }
         for (int at = 0; at < sum.length; at++) {
             sum[at] ^= bytes[at];
         }
@@ -77,6 +85,7 @@ final class RoundWriter {
 
     private void endStripe() throws IOException {
         emit(parity);
+        Arrays.fill(parity.array(), (byte) 0);
         blocksInStripe = 0;
     }
 
@@ -88,7 +97,6 @@ final class RoundWriter {
             sectors.seal(finished, at, position + output.position() + at, tag);
         }
         output.put(finished.array());
-        Arrays.fill(finished.array(), (byte) 0);
     }
 
     private void writeOut() throws IOException {

@@ -29,12 +29,21 @@ public final class YoungEntries {
     private final long bytes;
     private final long maxTimestampMillis;
 
+    // The end of the log. Each append needs it, and the last entry is rarely in the processor's caches.
+    private final long lastTerm;
+    private final long lastIndex;
+    private final long nextOffset;
+
     private YoungEntries(SegmentExtent settled, LogEntry[] entries, int count, long bytes, long maxTimestampMillis) {
         this.settled = settled;
         this.entries = entries;
         this.count = count;
         this.bytes = bytes;
         this.maxTimestampMillis = maxTimestampMillis;
+        EntryId last = count == 0 ? settled.last() : entries[count - 1].id();
+        this.lastTerm = last.term();
+        this.lastIndex = last.index();
+        this.nextOffset = count == 0 ? settled.nextOffset() : entries[count - 1].nextOffset();
     }
 
     private static YoungEntries after(SegmentExtent settled) {
@@ -48,11 +57,11 @@ public final class YoungEntries {
 
     /** The last entry of the log. */
     public EntryId last() {
-        return isEmpty() ? settled() : entries[count - 1].id();
+        return new EntryId(lastTerm, lastIndex);
     }
 
     public long nextOffset() {
-        return isEmpty() ? settled.nextOffset() : entries[count - 1].nextOffset();
+        return nextOffset;
     }
 
     public boolean isEmpty() {

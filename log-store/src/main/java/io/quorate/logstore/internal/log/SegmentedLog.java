@@ -62,7 +62,7 @@ public final class SegmentedLog {
     /** Zeros cost a write and a force of their own, so they pay only for a log that is flushed often. */
     private static final int FLUSHES_BEFORE_ZEROS = 32;
     /** Below this size, copying here is faster than waking the background thread. */
-    private static final int WORTH_EXPECTING_BYTES = 256 << 10;
+    public static final int WORTH_EXPECTING_BYTES = 256 << 10;
 
     private final Disk disk;
     private final Path directory;

@@ -99,7 +99,7 @@ public final class Recovery {
         this.identity = identity;
         this.config = config;
         this.takesChecksums = Recycler.writesSectors(writer.blockBytes());
-        this.scratch = new UncachedFile.Scratch(writer.readBlockBytes());
+        this.scratch = writer.scratches().borrow();
         this.verdicts = new Verdicts(disk, directory, identity);
         this.actions = new RecoveryActions(disk, directory, identity, config, writer.blockBytes());
     }
@@ -153,6 +153,7 @@ public final class Recovery {
             done = true;
             return result;
         } finally {
+            writer.scratches().giveBack(recovery.scratch);
             if (!done) {
                 recovery.actions.closeFiles();
             }

@@ -4,6 +4,7 @@ package io.quorate.logstore.internal.write;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.logstore.internal.format.FrameFormat;
+import io.quorate.logstore.internal.format.Scratches;
 import io.quorate.logstore.io.Disk;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
@@ -24,6 +25,7 @@ public final class FrameWriter {
     private final int capacityBytes;
     private final int blockBytes;
     private final int readBlockBytes;
+    private final Scratches scratches;
     private final FrameFormat.Header header = new FrameFormat.Header();
     private final FrameBufferAhead next;
     private final byte[] tailCopy;
@@ -43,6 +45,7 @@ public final class FrameWriter {
         }
         this.blockBytes = blockBytes;
         this.readBlockBytes = readBlockBytes;
+        this.scratches = new Scratches(readBlockBytes);
         this.capacityBytes = capacityBytes + blockBytes - 1 & -blockBytes;
         next = new FrameBufferAhead(this.capacityBytes, blockBytes);
         tailCopy = new byte[blockBytes];
@@ -67,6 +70,11 @@ public final class FrameWriter {
     /** The block size of direct reads during recovery; 0 if reads must use the operating system's cache. */
     public int readBlockBytes() {
         return readBlockBytes;
+    }
+
+    /** The buffers for reads of that block size. Any thread. */
+    public Scratches scratches() {
+        return scratches;
     }
 
     /**

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.logstore.internal.format;
+
+import java.util.ArrayDeque;
+
+/**
+ * Lends the buffers for uncached reads. A start recovers thousands of logs, and only a garbage collection would free a
+ * buffer for each. It keeps one for each thread that has recovered a log at the same time as others. Thread-safe.
+ */
+public final class Scratches {
+    private final int blockBytes;
+    private final ArrayDeque<UncachedFile.Scratch> unused = new ArrayDeque<>(0);
+
+    /** @param blockBytes see {@link UncachedFile.Scratch#Scratch} */
+    public Scratches(int blockBytes) {
+        this.blockBytes = blockBytes;
+    }
+
+    public synchronized UncachedFile.Scratch borrow() {
+        return unused.isEmpty() ? new UncachedFile.Scratch(blockBytes) : unused.pop();
+    }
+
+    /** No file may read through the buffer afterwards. */
+    public synchronized void giveBack(UncachedFile.Scratch scratch) {
+        scratch.clear();
+        unused.push(scratch);
+    }
+}
