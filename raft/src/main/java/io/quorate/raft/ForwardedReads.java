@@ -21,8 +21,8 @@ final class ForwardedReads {
     private final int patienceTicks;
     /** Unanswered questions, oldest first. */
     private final ArrayDeque<Question> asked = new ArrayDeque<>(0);
-    /** Request ids of reads that wait for the next question. */
-    private List<Long> collecting = new ArrayList<>();
+    /** Request ids of reads that wait for the next question. All followers without reads share one empty list. */
+    private List<Long> collecting = List.of();
     /** Empty before the first question. */
     private Optional<Long> lastReadId = Optional.empty();
     /** Ticks since this object was made. */
@@ -38,6 +38,9 @@ final class ForwardedReads {
     }
 
     void add(long requestId) {
+        if (collecting.isEmpty()) {
+            collecting = new ArrayList<>();
+        }
         collecting.add(requestId);
     }
 
@@ -54,7 +57,7 @@ final class ForwardedReads {
         long readId = lastReadId.map(last -> last + 1).orElseGet(prng::nextLong);
         lastReadId = Optional.of(readId);
         asked.addLast(new Question(readId, now, collecting));
-        collecting = new ArrayList<>();
+        collecting = List.of();
         return readId;
     }
 
@@ -85,7 +88,7 @@ final class ForwardedReads {
         asked.forEach(question -> all.addAll(question.requestIds()));
         all.addAll(collecting);
         asked.clear();
-        collecting.clear();
+        collecting = List.of();
         return all;
     }
 }

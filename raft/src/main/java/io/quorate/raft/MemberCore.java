@@ -46,6 +46,9 @@ final class MemberCore {
     /** Term and vote, on disk or on their way there. */
     private HardState hardState;
 
+    /** The term of {@link #hardState}. Every message needs it. */
+    private long term;
+
     private MemberRole role;
     /** The commit index of the latest {@link Outputs}: the driver may have applied the log up to here. */
     private long reportedCommitIndex;
@@ -75,6 +78,7 @@ final class MemberCore {
         this.log = new RaftLog(recovered, config.tailBytes());
         this.persists = new PersistTracker(log.lastIndex());
         this.hardState = TermLimits.startingWith(recovered);
+        this.term = hardState.term();
         if (!hardState.equals(recovered.hardState())) {
             pace.writes();
             persists.hardStateChanged();
@@ -105,11 +109,12 @@ final class MemberCore {
     }
 
     long term() {
-        return hardState.term();
+        return term;
     }
 
     void setHardState(HardState newHardState) {
         hardState = newHardState;
+        term = newHardState.term();
         pace.writes();
         persists.hardStateChanged();
     }

@@ -42,8 +42,8 @@ public record Persist(
     /** Size of the entries, in bytes ({@link LogEntry#sizeBytes}). */
     public long sizeBytes() {
         long bytes = 0;
-        for (LogEntry entry : entries) {
-            bytes += entry.sizeBytes();
+        for (int i = 0; i < entries.size(); i++) {
+            bytes += entries.get(i).sizeBytes();
         }
         return bytes;
     }

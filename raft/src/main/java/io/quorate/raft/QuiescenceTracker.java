@@ -2,8 +2,8 @@
 package io.quorate.raft;
 
 import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeSet;
 
 /**
  * Decides when a leader may stop its idle group: its followers first, then itself.
@@ -32,7 +32,7 @@ final class QuiescenceTracker {
     /** From {@link RaftConfig#quiesceAfterTicks}; 0: never. */
     private final int afterTicks;
     /** The followers that have quiesced in answer to the present attempt. */
-    private final TreeSet<NodeId> quiescent = new TreeSet<>();
+    private final List<NodeId> quiescent = new ArrayList<>(0);
     /** Ticks in a row in which the group was idle; at most {@link #afterTicks}. */
     private int idleTicks;
     /** First heartbeat round of the present attempt, or {@link #NONE}. Answers to earlier rounds do not count. */
@@ -61,8 +61,14 @@ final class QuiescenceTracker {
     /** The group is not idle: counts from the beginning. */
     void reset() {
         idleTicks = 0;
-        askingSince = NONE;
-        quiescent.clear();
+        stopAsking();
+    }
+
+    private void stopAsking() {
+        if (askingSince != NONE) {
+            askingSince = NONE;
+            quiescent.clear();
+        }
     }
 
     /** Whether the group has been idle for long enough. */
@@ -73,8 +79,7 @@ final class QuiescenceTracker {
     /** @param asks whether the heartbeats of this round ask to quiesce */
     void roundLeaves(long round, boolean asks) {
         if (!asks) {
-            askingSince = NONE;
-            quiescent.clear();
+            stopAsking();
         } else if (askingSince == NONE) {
             askingSince = round;
         }
@@ -83,7 +88,7 @@ final class QuiescenceTracker {
     void answered(NodeId follower, long round, boolean hasQuiesced) {
         if (!hasQuiesced) {
             quiescent.remove(follower);
-        } else if (askingSince != NONE && round >= askingSince) {
+        } else if (askingSince != NONE && round >= askingSince && !quiescent.contains(follower)) {
             quiescent.add(follower);
         }
     }

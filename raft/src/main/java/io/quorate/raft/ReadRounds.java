@@ -38,8 +38,8 @@ final class ReadRounds {
     private final long startIndex;
     /** Reads whose round was sent, oldest first. */
     private final ArrayDeque<Batch> inRounds = new ArrayDeque<>(0);
-    /** Reads that wait for the next round. */
-    private List<Read> collecting = new ArrayList<>();
+    /** Reads that wait for the next round. All leaders without reads share one empty list. */
+    private List<Read> collecting = List.of();
     /** How many of all these reads are from followers. */
     private int remote;
 
@@ -49,7 +49,7 @@ final class ReadRounds {
     }
 
     void addLocal(long requestId) {
-        collecting.add(new Read(Optional.empty(), requestId));
+        collect(new Read(Optional.empty(), requestId));
     }
 
     /** False if too many wait already. */
@@ -58,8 +58,15 @@ final class ReadRounds {
             return false;
         }
         remote++;
-        collecting.add(new Read(Optional.of(follower), readId));
+        collect(new Read(Optional.of(follower), readId));
         return true;
+    }
+
+    private void collect(Read read) {
+        if (collecting.isEmpty()) {
+            collecting = new ArrayList<>();
+        }
+        collecting.add(read);
     }
 
     boolean isEmpty() {
@@ -75,7 +82,7 @@ final class ReadRounds {
     void roundStarts(long round, long commitIndex) {
         if (!collecting.isEmpty()) {
             inRounds.addLast(new Batch(round, Math.max(commitIndex, startIndex), collecting));
-            collecting = new ArrayList<>();
+            collecting = List.of();
         }
     }
 

@@ -10,7 +10,6 @@ import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.Heartbeat;
 import io.quorate.raft.message.SnapshotReceived;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -50,9 +49,9 @@ final class Replication {
         core.peers().forEach(peer -> followers.add(new FollowerProgress(peer, core.config(), startIndex)));
     }
 
-    /** By id; changes with the membership. */
+    /** By id; changes with the membership. The caller must not change it. */
     List<FollowerProgress> followers() {
-        return Collections.unmodifiableList(followers);
+        return followers;
     }
 
     Optional<FollowerProgress> find(NodeId follower) {

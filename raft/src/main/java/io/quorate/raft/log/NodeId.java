@@ -13,6 +13,17 @@ public record NodeId(int value) implements Comparable<NodeId> {
         }
     }
 
+    /** Written out, because every message compares ids, and the generated method is slow until it is fully compiled. */
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof NodeId that && value == that.value;
+    }
+
+    @Override
+    public int hashCode() {
+        return value;
+    }
+
     @Override
     public int compareTo(NodeId other) {
         return Integer.compare(value, other.value);
