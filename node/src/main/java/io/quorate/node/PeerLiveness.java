@@ -5,6 +5,7 @@ import io.quorate.raft.log.NodeId;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects silent peers on behalf of idle groups, which send no heartbeats. A node with idle groups sends each peer one
@@ -22,6 +23,10 @@ final class PeerLiveness {
     private final Runnable sendKeepAlive;
     private final ObjIntConsumer<NodeId> onSilent;
     private final Map<NodeId, Integer> ticksSinceContact = new TreeMap<>();
+
+    /** The peer that was noted last in this tick. A frame has hundreds of messages from the same one. */
+    private @Nullable NodeId lastNoted;
+
     private int ticksSinceKeepAlive;
 
     /**
@@ -41,11 +46,15 @@ final class PeerLiveness {
 
     /** Called for every message from the peer. */
     void onContact(NodeId peer) {
-        ticksSinceContact.put(peer, 0);
+        if (!peer.equals(lastNoted)) {
+            lastNoted = peer;
+            ticksSinceContact.put(peer, 0);
+        }
     }
 
     /** @param hasIdleGroups whether this node has an idle group, so that its peers depend on keep-alives */
     void tick(boolean hasIdleGroups) {
+        lastNoted = null;
         ticksSinceKeepAlive++;
         if (ticksSinceKeepAlive >= keepAliveTicks && hasIdleGroups) {
             ticksSinceKeepAlive = 0;

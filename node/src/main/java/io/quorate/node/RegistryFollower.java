@@ -3,6 +3,7 @@ package io.quorate.node;
 
 import io.quorate.node.admission.PeerGuard;
 import io.quorate.node.group.GroupName;
+import io.quorate.node.group.MemberId;
 import io.quorate.node.hosting.LocalReplicas;
 import io.quorate.node.metadata.Gossip;
 import io.quorate.node.metadata.Leaders;
@@ -25,6 +26,8 @@ import org.slf4j.LoggerFactory;
 final class RegistryFollower implements MetadataService.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(RegistryFollower.class);
 
+    private static final int MAX_SHARED_MEMBERSHIPS = 256;
+
     private final NodeSettings settings;
     private final Supplier<MetadataService> metadata;
     private final LocalReplicas replicas;
@@ -38,6 +41,8 @@ final class RegistryFollower implements MetadataService.Listener {
     private final Runnable afterChange;
     /** By name: the topics as the replicas have last followed them. */
     private final Map<String, TopicState> followed = new LinkedHashMap<>();
+
+    private final Map<Membership, Membership> memberships = new LinkedHashMap<>();
 
     private int featureLevel;
     private boolean stopped;
@@ -132,14 +137,28 @@ final class RegistryFollower implements MetadataService.Listener {
         }
         replicas.want(new LocalReplicas.Wanted(
                 new GroupName(partition.groupId(), topic.name(), number),
-                member.get(),
-                new Membership(partition.founders()),
-                new Membership(partition.target(), partition.placement()),
+                shared(member.get()),
+                shared(partition.founders(), 0),
+                shared(partition.target(), partition.placement()),
                 partition.placement(),
                 partition.replicas().get(0),
                 ClusterDescription.maxBatchBytes(settings, topic),
                 new Retention(
                         topic.settings().retentionMillis(), topic.settings().retentionBytes())));
+    }
+
+    /** Groups with the same members share one object. That saves memory, and keeps it in the processor's caches. */
+    private Membership shared(List<NodeId> voters, int version) {
+        if (memberships.size() == MAX_SHARED_MEMBERSHIPS) {
+            memberships.clear();
+        }
+        Membership membership =
+                new Membership(voters.stream().map(RegistryFollower::shared).toList(), version);
+        return memberships.computeIfAbsent(membership, first -> first);
+    }
+
+    private static NodeId shared(NodeId member) {
+        return MemberId.of(MemberId.node(member), MemberId.tenure(member));
     }
 
     private OptionalInt leftAt(long groupId) {

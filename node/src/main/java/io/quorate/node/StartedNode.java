@@ -403,25 +403,21 @@ final class StartedNode implements Transport.Receiver {
     public void onMessage(NodeId from, PeerMessage message) {
         runUnlessStopping(() -> {
             peers.onContact(from);
-            dispatch(from, message);
-            AdmittedNode node = active();
-            if (node != null && guard.trusts(from)) {
-                node.onContact(from);
+            if (message instanceof PeerMessage.Status status) {
+                onStatus(from, status);
+            } else if (message instanceof PeerMessage.Standing standing) {
+                onStanding(from, standing);
             }
-        });
-    }
-
-    private void dispatch(NodeId from, PeerMessage message) {
-        if (message instanceof PeerMessage.Status status) {
-            onStatus(from, status);
-        } else if (message instanceof PeerMessage.Standing standing) {
-            onStanding(from, standing);
-        } else {
             AdmittedNode node = active();
-            if (node == null || !guard.trusts(from) || !node.deliver(from, message)) {
+            AdmittedNode trusting = node != null && guard.trusts(from) ? node : null;
+            if (trusting != null) {
+                trusting.onContact(from);
+            }
+            boolean isForReplica = !(message instanceof PeerMessage.Status || message instanceof PeerMessage.Standing);
+            if (isForReplica && (trusting == null || !trusting.deliver(from, message))) {
                 droppedMessages++;
             }
-        }
+        });
     }
 
     private void onStatus(NodeId from, PeerMessage.Status status) {

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.disk;
 
-import io.quorate.raft.Persist;
-import io.quorate.raft.log.LogEntry;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,31 +23,32 @@ final class FlushRoutes {
     private GroupCommit.@Nullable Target lastAlone;
 
     /** Moves the logs that bypass the journal out of {@code round}, and returns them. */
-    Map<GroupCommit.Target, List<Persist>> takeDirect(Map<GroupCommit.Target, List<Persist>> round) {
+    List<LogShare> takeDirect(List<LogShare> round) {
         long largeBytes = Math.max(MIN_LARGE_BYTES, Math.min(MAX_LARGE_BYTES, forceNanos / NANOS_PER_BYTE));
-        Map<GroupCommit.Target, List<Persist>> direct = new LinkedHashMap<>();
-        for (Map.Entry<GroupCommit.Target, List<Persist>> each : round.entrySet()) {
-            GroupCommit.Target target = each.getKey();
-            long bytes = payloadBytes(each.getValue());
-            if (bytes > 0) {
-                // A log that has the disk to itself has no force to share.
-                boolean staysAlone = round.size() == 1 && target == lastAlone;
-                lastAlone = round.size() == 1 ? target : null;
-                if ((staysAlone || bytes >= largeBytes) && !target.store().isSettling()) {
-                    direct.put(target, each.getValue());
-                }
+        boolean isAlone = round.size() == 1;
+        List<LogShare> direct = new ArrayList<>();
+        int kept = 0;
+        for (int next = 0; next < round.size(); next++) {
+            LogShare share = round.get(next);
+            if (bypassesJournal(share, isAlone, largeBytes)) {
+                direct.add(share);
+            } else {
+                round.set(kept++, share);
             }
         }
-        direct.keySet().forEach(round::remove);
+        round.subList(kept, round.size()).clear();
         return direct;
     }
 
-    private static long payloadBytes(List<Persist> persists) {
-        long bytes = 0;
-        for (Persist persist : persists) {
-            bytes += persist.sizeBytes() - (long) persist.entries().size() * LogEntry.OVERHEAD_BYTES;
+    private boolean bypassesJournal(LogShare share, boolean isAlone, long largeBytes) {
+        if (share.payloadBytes() == 0) {
+            return false;
         }
-        return bytes;
+        // A log that has the disk to itself has no force to share.
+        boolean staysAlone = isAlone && share.target() == lastAlone;
+        lastAlone = isAlone ? share.target() : null;
+        return (staysAlone || share.payloadBytes() >= largeBytes)
+                && !share.store().isSettling();
     }
 
     /** Notes how long one write and force took. */

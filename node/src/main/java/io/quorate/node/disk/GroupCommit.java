@@ -6,19 +6,14 @@ import io.quorate.logstore.LogStore;
 import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.TooManyOpenFilesException;
-import io.quorate.node.group.GroupLog;
 import io.quorate.node.group.ReplicaObserver;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.Persist;
-import io.quorate.raft.log.LogEntry;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Executor;
 
@@ -88,6 +83,7 @@ public final class GroupCommit {
 
     private final GuardedLoop loop;
     private final Executor flushExecutor;
+    private final Runnable afterEach;
     private final Runnable afterCompletions;
 
     private final FlushRoutes routes = new FlushRoutes();
@@ -113,8 +109,12 @@ public final class GroupCommit {
     /** The targets that wait for a seal, in order. Flush thread only. */
     private final Set<Target> toSeal = new LinkedHashSet<>();
 
-    /** @param afterCompletions runs on the loop, once, after the completions of a round were delivered */
-    public GroupCommit(GuardedLoop loop, Executor flushExecutor, Runnable afterCompletions) {
+    /**
+     * @param afterEach runs on the loop after each completion
+     * @param afterCompletions runs on the loop, once, after the completions of a round were delivered
+     */
+    public GroupCommit(GuardedLoop loop, Executor flushExecutor, Runnable afterEach, Runnable afterCompletions) {
+        this.afterEach = afterEach;
         this.loop = loop;
         this.flushExecutor = flushExecutor;
         this.afterCompletions = afterCompletions;
@@ -129,6 +129,7 @@ public final class GroupCommit {
     public void add(Target target, Persist persist) {
         boolean diskIsBusy = enqueue(new Write(target, persist));
         if (diskIsBusy
+                && persist.sizeBytes() >= LogStore.WORTH_EXPECTING_BYTES
                 && persist.replacement().isEmpty()
                 && persist.truncateFrom().isEmpty()) {
             target.store().expect(persist.entries());
@@ -223,19 +224,20 @@ public final class GroupCommit {
 
     private void flush(List<Job> round) {
         // In order of first appearance: deterministic, and the order in which replicas were drained.
-        Map<Target, List<Persist>> dirty = new LinkedHashMap<>();
+        Map<Target, LogShare> shares = new LinkedHashMap<>(2 * round.size());
         List<Runnable> completions = new ArrayList<>(round.size());
         for (Job job : round) {
             if (job instanceof Write write && !failed.contains(write.target())) {
-                dirty.computeIfAbsent(write.target(), this::takeBacklog).add(write.persist());
+                shares.computeIfAbsent(write.target(), this::beginShare).add(write.persist());
             } else if (job instanceof Retry) {
-                List.copyOf(backlog.keySet()).forEach(target -> dirty.put(target, takeBacklog(target)));
+                List.copyOf(backlog.keySet()).forEach(target -> shares.put(target, beginShare(target)));
             } else if (job instanceof Seal seal) {
                 toSeal.add(seal.target());
             }
         }
-        Map<Target, List<Persist>> direct = routes.takeDirect(dirty);
-        persist(dirty, true, completions);
+        List<LogShare> journaled = new ArrayList<>(shares.values());
+        List<LogShare> direct = routes.takeDirect(journaled);
+        persist(journaled, true, completions);
         if (!direct.isEmpty() && !completions.isEmpty()) {
             report(List.copyOf(completions));
             completions.clear();
@@ -277,56 +279,61 @@ public final class GroupCommit {
         toSeal.remove(target);
     }
 
-    private void persist(Map<Target, List<Persist>> dirty, boolean toJournal, List<Runnable> completions) {
-        if (dirty.isEmpty()) {
+    private void persist(List<LogShare> shares, boolean toJournal, List<Runnable> completions) {
+        if (shares.isEmpty()) {
             return;
         }
         long begunNanos = loop.clock().nanoTime();
-        Map<Target, Integer> written = new LinkedHashMap<>();
-        dirty.forEach((target, persists) -> attempt(
-                target, completions, () -> written.put(target, write(target, persists, toJournal, completions))));
-        dirty.forEach((target, persists) -> {
-            if (!failed.contains(target)) {
-                int count = Objects.requireNonNull(written.get(target));
-                attempt(target, completions, () -> force(target, persists, count, completions));
-            }
-        });
-        long nanos = loop.clock().nanoTime() - begunNanos;
-        long sizeBytes = 0;
-        for (Map.Entry<Target, List<Persist>> each : dirty.entrySet()) {
-            Target target = each.getKey();
-            List<Persist> persists = each.getValue();
-            if (!failed.contains(target) && !backlog.containsKey(target)) {
-                int count = Objects.requireNonNull(written.get(target));
-                for (Persist persist : persists.subList(0, count)) {
-                    sizeBytes += persist.sizeBytes();
-                    completions.add(() -> target.onPersisted(persist.sequence()));
-                }
-                if (count < persists.size()) {
-                    List<Persist> waiting = persists.subList(count, persists.size());
-                    lastWithHardState(waiting)
-                            .ifPresent(voted -> completions.add(() -> target.onHardStatePersisted(voted.sequence())));
-                    backlog.put(target, withoutHardStates(waiting));
-                }
+        for (LogShare share : shares) {
+            attempt(share.target(), completions, () -> write(share, toJournal, completions));
+        }
+        for (LogShare share : shares) {
+            if (!failed.contains(share.target())) {
+                attempt(share.target(), completions, () -> force(share, completions));
             }
         }
-        int groups = dirty.size();
+        long nanos = loop.clock().nanoTime() - begunNanos;
+        long sizeBytes = 0;
+        for (LogShare share : shares) {
+            if (!failed.contains(share.target()) && !backlog.containsKey(share.target())) {
+                sizeBytes += share.writtenBytes();
+                complete(share, completions);
+            }
+        }
+        int groups = shares.size();
         long roundBytes = sizeBytes;
         routes.onForced(toJournal ? nanos : nanos / groups);
         completions.add(() -> observer.onFlushed(groups, roundBytes, nanos));
     }
 
-    private void force(Target target, List<Persist> persists, int written, List<Runnable> completions) {
+    private static void write(LogShare share, boolean toJournal, List<Runnable> completions) {
         try {
-            target.store().force();
+            share.write(toJournal);
+        } catch (ShortageException shortage) {
+            completions.add(() -> tell(share.target(), shortage));
+        }
+    }
+
+    private void force(LogShare share, List<Runnable> completions) {
+        try {
+            share.store().force();
         } catch (TooManyOpenFilesException tooMany) {
-            // Without a journal, an idle log must open its files even for a vote. Entries must not be written twice.
-            List<Persist> waiting = new ArrayList<>(persists);
-            waiting.subList(0, written)
-                    .replaceAll(
-                            done -> new Persist(done.sequence(), done.hardState(), OptionalLong.empty(), List.of()));
-            backlog.put(target, waiting);
-            completions.add(() -> target.onTooManyOpenFiles(tooMany));
+            // Without a journal, an idle log must open its files even for a vote.
+            backlog.put(share.target(), share.leftWithoutForce());
+            completions.add(() -> share.target().onTooManyOpenFiles(tooMany));
+        }
+    }
+
+    private void complete(LogShare share, List<Runnable> completions) {
+        Target target = share.target();
+        for (Persist persist : share.written()) {
+            long sequence = persist.sequence();
+            completions.add(() -> target.onPersisted(sequence));
+        }
+        if (!share.isWritten()) {
+            share.lastUnwrittenVote()
+                    .ifPresent(voted -> completions.add(() -> target.onHardStatePersisted(voted.sequence())));
+            backlog.put(target, share.leftAfterForce());
         }
     }
 
@@ -334,15 +341,20 @@ public final class GroupCommit {
         loop.execute(() -> {
             for (Runnable completion : completions) {
                 completion.run();
+                afterEach.run();
             }
             afterCompletions.run();
         });
     }
 
-    /** Takes the target's persists that found no room. They must be written before its new ones. */
-    private List<Persist> takeBacklog(Target target) {
+    /** The target's persists that found no room must be written before its new ones. */
+    private LogShare beginShare(Target target) {
+        LogShare share = new LogShare(target);
         List<Persist> waiting = backlog.remove(target);
-        return waiting == null ? new ArrayList<>() : waiting;
+        if (waiting != null) {
+            waiting.forEach(share::add);
+        }
+        return share;
     }
 
     private void attempt(Target target, List<Runnable> completions, Runnable diskWork) {
@@ -364,41 +376,6 @@ public final class GroupCommit {
         steps = steps + 1;
     }
 
-    /**
-     * Writes the persists in order. Adjacent entries go into one append, because each append may cost a device write.
-     *
-     * <p>Returns how many persists were written: all, unless space or open files ran out. A partly written persist can
-     * safely be written again. The latest term and vote are written in any case.
-     */
-    private static int write(Target target, List<Persist> persists, boolean toJournal, List<Runnable> completions) {
-        LogStore store = target.store();
-        List<LogEntry> entries = new ArrayList<>();
-        int written = 0;
-        try {
-            for (int next = 0; next < persists.size(); next++) {
-                Persist persist = persists.get(next);
-                if (persist.hardState().isPresent()
-                        || persist.replacement().isPresent()
-                        || persist.truncateFrom().isPresent()) {
-                    append(store, entries, toJournal);
-                    written = next;
-                    persist.hardState().ifPresent(store::putHardState);
-                    persist.replacement().map(GroupLog::toStored).ifPresent(store::resetTo);
-                    persist.truncateFrom().ifPresent(store::truncateSuffix);
-                }
-                entries.addAll(persist.entries());
-            }
-            append(store, entries, toJournal);
-            return persists.size();
-        } catch (ShortageException shortage) {
-            completions.add(() -> tell(target, shortage));
-            lastWithHardState(persists.subList(written, persists.size()))
-                    .flatMap(Persist::hardState)
-                    .ifPresent(store::putHardState);
-            return written;
-        }
-    }
-
     private static void seal(Target target, List<Runnable> completions) {
         try {
             target.store().sealActiveSegment();
@@ -413,32 +390,5 @@ public final class GroupCommit {
         } else if (shortage instanceof TooManyOpenFilesException tooMany) {
             target.onTooManyOpenFiles(tooMany);
         }
-    }
-
-    private static Optional<Persist> lastWithHardState(List<Persist> persists) {
-        return persists.stream()
-                .filter(persist -> persist.hardState().isPresent())
-                .reduce((earlier, later) -> later);
-    }
-
-    /** An older term and vote must never be written over the newer ones. */
-    private static List<Persist> withoutHardStates(List<Persist> persists) {
-        List<Persist> rest = new ArrayList<>(persists.size());
-        for (Persist persist : persists) {
-            rest.add(new Persist(
-                    persist.sequence(),
-                    Optional.empty(),
-                    persist.replacement(),
-                    persist.truncateFrom(),
-                    persist.entries()));
-        }
-        return rest;
-    }
-
-    private static void append(LogStore store, List<LogEntry> entries, boolean toJournal) {
-        if (!entries.isEmpty() && !(toJournal && store.appendToJournal(entries))) {
-            store.append(entries);
-        }
-        entries.clear();
     }
 }

@@ -2,6 +2,7 @@
 package io.quorate.node.group;
 
 import io.quorate.raft.log.NodeId;
+import java.util.stream.IntStream;
 
 /**
  * Combines a node and its tenure into the id of a Raft member. A replica that returns to a node after a removal or a
@@ -21,6 +22,10 @@ public final class MemberId {
 
     private static final int NODE_BITS = 16;
 
+    /** The ids of most members. All groups share these objects, so they stay in the processor's caches. */
+    private static final NodeId[] USUAL =
+            IntStream.rangeClosed(1, 64).mapToObj(NodeId::new).toArray(NodeId[]::new);
+
     private MemberId() {}
 
     /**
@@ -31,7 +36,8 @@ public final class MemberId {
         if (node.value() > MAX_NODE || tenure < 0 || tenure > MAX_TENURE) {
             throw new IllegalArgumentException("tenure " + tenure + " or node " + node.value() + " is out of range");
         }
-        return new NodeId(tenure << NODE_BITS | node.value());
+        int id = tenure << NODE_BITS | node.value();
+        return id <= USUAL.length ? USUAL[id - 1] : new NodeId(id);
     }
 
     /** The node of a member. A plain node id is returned unchanged. */

@@ -82,9 +82,10 @@ public final class LocalReplicas {
     private final DirectoryQueues queues;
     private final Prng prng;
     private final HostedReplica.Starter coordinators;
-    /** By group id. A hash map, because every message of a peer is looked up here. */
+    /** By group id. */
     private final Map<Long, ReplicaSlot> slots = new LinkedHashMap<>();
 
+    private final OpenReplicas open = new OpenReplicas();
     private final UnclaimedLogs unclaimed;
 
     /** The replicas that the current round of housekeeping has not reached yet. */
@@ -167,6 +168,7 @@ public final class LocalReplicas {
             return;
         }
         Optional<HostedReplica> replica = slot.replica();
+        open.remove(slot.wanted.name().groupId());
         slot.state = new HostingState.Ending(slot.failure());
         if (replica.isPresent()) {
             close(slot, replica.get(), toReaders);
@@ -221,6 +223,7 @@ public final class LocalReplicas {
         }
         Wanted wanted = slot.wanted;
         slot.state = new HostingState.Open(partition);
+        open.put(wanted.name().groupId(), partition);
         RaftCore core = partition.replica().core();
         partition.replica().run(() -> FirstCampaign.schedule(context, wanted, core, slots.size()));
         LOG.debug("{}: opened on {}, last index {}", wanted.name(), context.self(), core.lastIndex());
@@ -535,11 +538,15 @@ public final class LocalReplicas {
 
     /** Delivers a Raft message. Returns false if its member is not open on this node, or the message is damaged. */
     public boolean step(NodeId from, PeerMessage.ForGroup message) {
-        ReplicaSlot slot = slots.get(message.groupId());
-        return slot != null
-                && slot.state instanceof HostingState.Open open
-                && open.partition().replica().isMeant(message)
-                && open.partition().step(MemberId.of(from, message.fromStay()), message.message());
+        HostedReplica hosted = open.find(message.groupId());
+        if (hosted == null) {
+            hosted = hosted(message.groupId()).orElse(null);
+        }
+        boolean isTaken = hosted != null
+                && hosted.replica().isMeant(message)
+                && hosted.step(MemberId.of(from, message.fromStay()), message.message());
+        context.turns().drainIfMany();
+        return isTaken;
     }
 
     /** Like {@link #findHosted}, for a partition with records. */

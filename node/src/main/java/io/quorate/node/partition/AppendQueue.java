@@ -8,8 +8,6 @@ import io.quorate.node.replica.ReadBarrier;
 import io.quorate.raft.log.EntryId;
 import io.quorate.wire.BatchHeader;
 import java.util.ArrayDeque;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +59,9 @@ final class AppendQueue {
         /** The header of the proposed batch; null for a duplicate or a refusal. */
         final @Nullable BatchHeader proposed;
 
+        /** The producer of the proposed batch; 0 if there is none. */
+        final long producerId;
+
         Waiting(
                 Sender sender,
                 AppendListener listener,
@@ -78,6 +79,7 @@ final class AppendQueue {
             this.duplicate = duplicate;
             this.refusal = refusal;
             this.proposed = proposed;
+            this.producerId = proposed == null ? 0 : proposed.producerId();
         }
 
         /** Only for a proposal. */
@@ -90,7 +92,7 @@ final class AppendQueue {
     private final InflightBudget budget;
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
     /** Proposals of idempotent producers that are not applied yet, oldest first. */
-    private final Map<Long, ArrayDeque<Waiting>> proposals = new LinkedHashMap<>();
+    private final ByProducer<Waiting> proposals = new ByProducer<>();
 
     /** The arguments of the last {@link #completeUpTo}. */
     private long appliedIndex;
@@ -113,7 +115,7 @@ final class AppendQueue {
 
     /** The sequence that follows the applied and proposed batches of this batch's producer and epoch. */
     long nextSequence(BatchHeader header) {
-        ArrayDeque<Waiting> underWay = proposals.get(header.producerId());
+        ArrayDeque<Waiting> underWay = proposals.of(header.producerId());
         if (underWay == null) {
             return applied.nextSequence(header.producerId(), header.producerEpoch());
         }
@@ -127,7 +129,7 @@ final class AppendQueue {
      * @param triedSince for a batch that is sent again: the lowest offset at which it may already be in the log
      */
     ProducerVerdict check(BatchHeader header, OptionalLong triedSince) {
-        ArrayDeque<Waiting> underWay = header.producerId() == 0 ? null : proposals.get(header.producerId());
+        ArrayDeque<Waiting> underWay = header.producerId() == 0 ? null : proposals.of(header.producerId());
         if (underWay == null) {
             return triedSince.isPresent() && applied.mayHaveForgotten(header.producerId(), triedSince.getAsLong())
                     ? new ProducerVerdict.UnknownProducer()
@@ -160,7 +162,7 @@ final class AppendQueue {
 
     /** Whether the producer has batches that are proposed but not yet applied. */
     boolean hasProposalsOf(long producerId) {
-        return proposals.containsKey(producerId);
+        return proposals.of(producerId) != null;
     }
 
     void addProposal(
@@ -168,9 +170,7 @@ final class AppendQueue {
         Waiting proposal = new Waiting(sender, listener, sizeBytes, id.index(), baseOffset, false, null, header);
         add(proposal);
         if (header.producerId() != 0) {
-            proposals
-                    .computeIfAbsent(header.producerId(), producer -> new ArrayDeque<>(1))
-                    .add(proposal);
+            proposals.add(header.producerId(), proposal);
         }
     }
 
@@ -266,12 +266,8 @@ final class AppendQueue {
         Waiting append = waiting.removeFirst();
         append.sender.unanswered--;
         budget.giveBack(append.chargedBytes);
-        if (append.proposed != null && append.proposed.producerId() != 0) {
-            ArrayDeque<Waiting> underWay = Objects.requireNonNull(proposals.get(append.proposed.producerId()));
-            underWay.poll();
-            if (underWay.isEmpty()) {
-                proposals.remove(append.proposed.producerId());
-            }
+        if (append.producerId != 0) {
+            proposals.removeOldest(append.producerId);
         }
         return append;
     }

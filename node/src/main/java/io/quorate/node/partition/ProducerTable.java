@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the sequences and offsets of each producer's batches, to recognise duplicates (promise P4). It depends only
@@ -104,6 +105,9 @@ public final class ProducerTable {
     /** The producer that appended least recently comes first. */
     private final Map<Long, Producer> producers = new LinkedHashMap<>();
 
+    /** The last of {@link #producers}. Most batches come from it, and then need no look-up. */
+    private @Nullable Producer latest;
+
     private int views;
 
     public ProducerTable() {
@@ -162,7 +166,8 @@ public final class ProducerTable {
             throw new IllegalArgumentException("producer " + Long.toUnsignedString(producerId) + " with "
                     + ranges.length + " numbers is not valid in a table of " + producers.size() + " producers");
         }
-        producers.put(producerId, new Producer(producerId, views, epoch, ranges.clone(), size));
+        latest = new Producer(producerId, views, epoch, ranges.clone(), size);
+        producers.put(producerId, latest);
     }
 
     public int size() {
@@ -171,11 +176,16 @@ public final class ProducerTable {
 
     void clear() {
         producers.clear();
+        latest = null;
+    }
+
+    private @Nullable Producer find(long producerId) {
+        return latest != null && latest.id == producerId ? latest : producers.get(producerId);
     }
 
     /** The sequence that follows the last batch of this producer and epoch; 0 if there is none. */
     long nextSequence(long producerId, int epoch) {
-        Producer producer = producers.get(producerId);
+        Producer producer = find(producerId);
         return producer == null || producer.epoch != epoch ? 0 : producer.nextSequence();
     }
 
@@ -184,7 +194,7 @@ public final class ProducerTable {
         if (header.producerId() == 0) {
             return ProducerVerdict.New.INSTANCE;
         }
-        Producer producer = producers.get(header.producerId());
+        Producer producer = find(header.producerId());
         if (producer == null) {
             return header.baseSequence() == 0 ? ProducerVerdict.New.INSTANCE : new ProducerVerdict.UnknownProducer();
         }
@@ -239,6 +249,20 @@ public final class ProducerTable {
         if (header.producerId() == 0) {
             return;
         }
+        Producer producer = latest;
+        if (producer == null || producer.id != header.producerId() || producer.views != views) {
+            producer = makeLatest(header);
+        }
+        if (producer.epoch != header.producerEpoch()) {
+            producer.epoch = header.producerEpoch();
+            producer.size = 0;
+        }
+        long first = header.widenedNear(producer.nextSequence()).baseSequence();
+        producer.add(first, header.recordCount(), baseOffset, maxRanges);
+    }
+
+    /** Moves the batch's producer to the end of the table, in a form that no view shares. */
+    private Producer makeLatest(BatchHeader header) {
         Producer producer = producers.remove(header.producerId());
         if (producer == null) {
             if (producers.size() == maxProducers) {
@@ -250,12 +274,8 @@ public final class ProducerTable {
         } else if (producer.views != views) {
             producer = producer.copy(views);
         }
-        if (producer.epoch != header.producerEpoch()) {
-            producer.epoch = header.producerEpoch();
-            producer.size = 0;
-        }
         producers.put(header.producerId(), producer);
-        long first = header.widenedNear(producer.nextSequence()).baseSequence();
-        producer.add(first, header.recordCount(), baseOffset, maxRanges);
+        latest = producer;
+        return producer;
     }
 }

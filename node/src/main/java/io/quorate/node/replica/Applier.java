@@ -37,10 +37,15 @@ final class Applier {
     private final Executor readExecutor;
     private final ReplicaObserver observer;
     private final Replica replica;
+    private final long groupId;
     private final StateMachine machine;
     private final ReplicaListener listener;
     private final SnapshotTaker snapshots;
     private EntryId applied;
+
+    /** The index of {@link #applied}. Every turn needs it. */
+    private long appliedIndex;
+
     private long committedIndex;
     private boolean reading;
     /** Append time of the first records in the segment of the last applied entry; 0 if it has none. */
@@ -62,10 +67,16 @@ final class Applier {
         this.readExecutor = readExecutor;
         this.observer = observer;
         this.replica = replica;
+        this.groupId = replica.name().groupId();
         this.machine = machine;
         this.listener = listener;
         this.snapshots = snapshots;
         this.applied = applied;
+        this.appliedIndex = applied.index();
+    }
+
+    long appliedIndex() {
+        return appliedIndex;
     }
 
     /** The last applied entry. */
@@ -94,11 +105,11 @@ final class Applier {
             replica.fail(unreadable);
             return;
         }
-        committed(applied.index());
-        replica.core().applied(applied.index());
-        snapshots.restarted(applied.index());
+        committed(appliedIndex);
+        replica.core().applied(appliedIndex);
+        snapshots.restarted(appliedIndex);
         replica.access().reopen();
-        observer.onRestored(replica.name().groupId(), applied);
+        observer.onRestored(groupId, applied);
         listener.onRestored();
     }
 
@@ -109,12 +120,12 @@ final class Applier {
      * @throws UnreadableLogException if this release cannot read that snapshot
      */
     boolean continueAfterRepair(GroupLog repaired) {
-        if (repaired.snapshotEnd().index() > applied.index()) {
+        if (repaired.snapshotEnd().index() > appliedIndex) {
             // A snapshot has replaced the log, and the state machine has not been restored from it yet.
             restore(repaired.state().orElseThrow());
             return true;
         }
-        if (replica.core().lastIndex() < applied.index()) {
+        if (replica.core().lastIndex() < appliedIndex) {
             throw new IllegalStateException(replica.name() + ": the repaired log ends at "
                     + replica.core().lastEntry() + ", but " + applied + " is applied");
         }
@@ -128,7 +139,12 @@ final class Applier {
     private void restore(GroupSnapshot snapshot) {
         recordsSinceMillis = 0;
         machine.restore(snapshot);
-        applied = snapshot.last();
+        advanceTo(snapshot.last());
+    }
+
+    private void advanceTo(EntryId last) {
+        applied = last;
+        appliedIndex = last.index();
     }
 
     /** Notes that all entries up to this index are committed, and durable on this node. */
@@ -138,17 +154,17 @@ final class Applier {
 
     void applyCommitted() {
         RaftCore core = replica.core();
-        long before = applied.index();
+        long before = appliedIndex;
         try {
-            while (applied.index() < committedIndex && applied.index() + 1 >= core.tailStart()) {
-                apply(core.tailEntry(applied.index() + 1));
+            while (appliedIndex < committedIndex && appliedIndex + 1 >= core.tailStart()) {
+                apply(core.tailEntry(appliedIndex + 1));
             }
         } catch (UnreadableLogException unreadable) {
             failAfter(before, unreadable);
             return;
         }
         finish(before);
-        if (applied.index() < committedIndex && !reading && replica.access().isOpen()) {
+        if (appliedIndex < committedIndex && !reading && replica.access().isOpen()) {
             read();
         }
     }
@@ -161,7 +177,7 @@ final class Applier {
 
     /** @throws UnreadableLogException if this release cannot read the entry; no later entry may be applied then */
     private void apply(LogEntry entry) {
-        if (entry.index() != applied.index() + 1) {
+        if (entry.index() != appliedIndex + 1) {
             throw new IllegalStateException(
                     replica.name() + ": entry " + entry.id() + " cannot be applied after " + applied);
         }
@@ -174,8 +190,8 @@ final class Applier {
             recordsSinceMillis = Math.min(entry.timestampMillis(), time.millis());
         }
         machine.apply(entry);
-        applied = entry.id();
-        observer.onApplied(replica.name().groupId(), entry);
+        advanceTo(entry.id());
+        observer.onApplied(groupId, entry);
     }
 
     /**
@@ -186,7 +202,7 @@ final class Applier {
         if (!snapshots.wants(applied)) {
             return;
         }
-        Membership members = replica.core().membershipAt(applied.index());
+        Membership members = replica.core().membershipAt(appliedIndex);
         if (!mayBeGuessed(members)) {
             snapshots.take(applied, machine.nextOffset(), machine.freeze(), members.encode());
         }
@@ -203,15 +219,15 @@ final class Applier {
     }
 
     private void finish(long appliedBefore) {
-        if (applied.index() > appliedBefore) {
-            replica.core().applied(applied.index());
-            listener.onApplied(applied.index());
+        if (appliedIndex > appliedBefore) {
+            replica.core().applied(appliedIndex);
+            listener.onApplied(appliedIndex);
         }
     }
 
     /** Reads and applies committed entries that are not in memory. */
     private void read() {
-        long from = applied.index() + 1;
+        long from = appliedIndex + 1;
         long to = Math.min(committedIndex, replica.core().tailStart() - 1);
         reading = true;
         replica.access()
@@ -221,7 +237,7 @@ final class Applier {
                         entries -> {
                             reading = false;
                             if (replica.isRunning() && replica.access().isOpen()) {
-                                long before = applied.index();
+                                long before = appliedIndex;
                                 try {
                                     entries.forEach(this::apply);
                                 } catch (UnreadableLogException unreadable) {

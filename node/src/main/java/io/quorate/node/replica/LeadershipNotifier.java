@@ -15,7 +15,8 @@ final class LeadershipNotifier {
     private final ReplicaListener listener;
     private long ledTerm;
     private long observedTerm = -1;
-    private Optional<NodeId> observedLeader = Optional.empty();
+    /** The node of the reported leader; 0 if there is none. */
+    private int observedLeader;
 
     LeadershipNotifier(LeaderLocator leaders, GroupName name, ReplicaListener listener) {
         this.leaders = leaders;
@@ -30,7 +31,7 @@ final class LeadershipNotifier {
 
     /** Whether the leader of this term has been reported. */
     boolean hasReportedLeader(long term) {
-        return observedTerm == term && observedLeader.isPresent();
+        return observedTerm == term && observedLeader != 0;
     }
 
     void notice(RaftCore core) {
@@ -39,9 +40,10 @@ final class LeadershipNotifier {
             become(leading);
         }
         Optional<NodeId> leader = core.leader().map(MemberId::node);
-        if (core.term() != observedTerm || !leader.equals(observedLeader)) {
+        int leaderNode = leader.isPresent() ? leader.get().value() : 0;
+        if (core.term() != observedTerm || leaderNode != observedLeader) {
             observedTerm = core.term();
-            observedLeader = leader;
+            observedLeader = leaderNode;
             leaders.observed(name, observedTerm, leader);
             if (leader.isPresent()) {
                 listener.onLeaderSettled();
@@ -71,6 +73,6 @@ final class LeadershipNotifier {
     void withdraw() {
         leaders.withdrawn(name);
         observedTerm = -1;
-        observedLeader = Optional.empty();
+        observedLeader = 0;
     }
 }

@@ -5,6 +5,7 @@ import io.quorate.node.group.GroupLog;
 import io.quorate.node.group.StateMachine;
 import io.quorate.raft.EntryLoad;
 import io.quorate.raft.FollowerStatus;
+import io.quorate.raft.Outputs;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.SnapshotLoad;
 import io.quorate.raft.log.GroupSnapshot;
@@ -33,12 +34,21 @@ final class LogFeed {
         this.machine = machine;
     }
 
+    /** Starts the reads that the core asks for, and frees the budget of the snapshots that it has sent. */
+    void serve(Outputs outputs) {
+        if (!outputs.loads().isEmpty() || !outputs.snapshotLoads().isEmpty()) {
+            outputs.loads().forEach(this::load);
+            outputs.snapshotLoads().forEach(this::load);
+        }
+        releaseArrived();
+    }
+
     /**
      * Reads entries that a follower needs and that are not in memory. Such entries are applied, or were on disk when
      * this process started. The latter may be truncated during the read if the leadership is lost. So a failed read
      * counts as a fault only if the term has not changed.
      */
-    void load(EntryLoad load) {
+    private void load(EntryLoad load) {
         if (!replica.access().isOpen() || load.fromIndex() < replica.firstReadableIndex()) {
             // The core will soon learn that this follower needs a snapshot.
             loaded(load, List.of());
@@ -61,7 +71,7 @@ final class LogFeed {
     }
 
     /** Reads a snapshot for a follower that needs trimmed entries. All kept records come after that snapshot. */
-    void load(SnapshotLoad load) {
+    private void load(SnapshotLoad load) {
         if (!replica.access().isOpen() || !snapshotBudget.tryRead()) {
             loaded(load, Optional.empty());
             return;

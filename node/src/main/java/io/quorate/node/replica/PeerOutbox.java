@@ -18,23 +18,23 @@ final class PeerOutbox {
     private record Held(long sequence, List<Envelope> envelopes) {}
 
     private final Transport transport;
-    private final GroupName name;
+    private final long groupId;
     private final ArrayDeque<Held> held = new ArrayDeque<>(1);
-    private final NodeId self;
+    private final int tenure;
     private long persistedSequence;
 
     PeerOutbox(Transport transport, GroupName name, NodeId self) {
         this.transport = transport;
-        this.name = name;
-        this.self = self;
+        this.groupId = name.groupId();
+        this.tenure = MemberId.tenure(self);
     }
 
     void send(List<Envelope> envelopes) {
-        for (Envelope envelope : envelopes) {
+        for (int i = 0; i < envelopes.size(); i++) {
+            Envelope envelope = envelopes.get(i);
             transport.send(
                     MemberId.node(envelope.to()),
-                    new PeerMessage.ForGroup(
-                            name.groupId(), MemberId.tenure(self), MemberId.tenure(envelope.to()), envelope.message()));
+                    new PeerMessage.ForGroup(groupId, tenure, MemberId.tenure(envelope.to()), envelope.message()));
         }
     }
 

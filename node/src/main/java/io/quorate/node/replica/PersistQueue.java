@@ -20,6 +20,7 @@ final class PersistQueue {
     private final DiskSpace space;
     private final ReplicaObserver observer;
     private final Replica replica;
+    private final long groupId;
     private final RaftCore core;
     private final PeerOutbox outbox;
     private final ArrayDeque<Persist> waiting = new ArrayDeque<>(1);
@@ -35,6 +36,7 @@ final class PersistQueue {
         this.space = space;
         this.observer = observer;
         this.replica = replica;
+        this.groupId = replica.name().groupId();
         this.core = core;
         this.outbox = outbox;
     }
@@ -42,7 +44,7 @@ final class PersistQueue {
     /** Sends the messages that need no write, queues the persist, and holds the other messages until it is durable. */
     void submit(Outputs outputs) {
         if (!outputs.persist().isEmpty()) {
-            observer.onPersist(replica.name().groupId(), outputs.persist());
+            observer.onPersist(groupId, outputs.persist());
         }
         outbox.send(outputs.sendNow());
         if (!outputs.persist().isEmpty()) {
@@ -55,7 +57,7 @@ final class PersistQueue {
     /** Sends only the messages that need no write. For the last outputs of a core whose log is damaged. */
     void sendWithoutWriting(Outputs outputs) {
         if (!outputs.persist().isEmpty()) {
-            observer.onPersist(replica.name().groupId(), outputs.persist());
+            observer.onPersist(groupId, outputs.persist());
         }
         outbox.send(outputs.sendNow());
     }
@@ -63,26 +65,28 @@ final class PersistQueue {
     /** All persists up to this sequence are durable. */
     void onPersisted(long sequence) {
         outbox.persisted(sequence);
-        observer.onPersisted(replica.name().groupId(), sequence);
+        observer.onPersisted(groupId, sequence);
         core.persisted(sequence);
         outbox.release();
     }
 
     /** Term and vote of all persists up to this sequence are durable, but their entries found no room. */
     void onHardStatePersisted(long sequence) {
-        observer.onHardStatePersisted(replica.name().groupId(), sequence);
+        observer.onHardStatePersisted(groupId, sequence);
         core.hardStatePersisted(sequence);
         outbox.releaseVotes(sequence);
     }
 
     private void add(Persist persist) {
         LogAccess access = replica.access();
-        waiting.add(persist);
         if (persist.replacement().isPresent()) {
             access.close();
         }
         if (access.isOpen() || access.isQuiet()) {
             write();
+            flushes.add(replica, persist);
+        } else {
+            waiting.add(persist);
         }
     }
 

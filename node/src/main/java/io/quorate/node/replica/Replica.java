@@ -24,6 +24,7 @@ import io.quorate.raft.Membership;
 import io.quorate.raft.Outputs;
 import io.quorate.raft.Proposal;
 import io.quorate.raft.ProposeResult;
+import io.quorate.raft.RaftConfig;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.TransferResult;
@@ -83,9 +84,11 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     private final ReplicaContext context;
 
-    /** The loop of {@link #context} and the tenure of {@link #core}. Every message needs both. */
+    // Copies from the context, the name and the core. Every message and tick needs them.
     private final GuardedLoop loop;
-
+    private final TurnScheduler turns;
+    private final RaftConfig config;
+    private final boolean isRegistry;
     private int tenure;
     private final GroupName name;
     private final LogStore store;
@@ -100,6 +103,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     private final Applier applier;
     private final LeadershipNotifier notifier;
     private final RepairDesk repairs;
+    private final TailBudget.Account tail;
     private final StuckLog stuck = new StuckLog();
 
     /** Replaced after a repair, together with the next four fields. */
@@ -143,6 +147,9 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
             ReplicaListener listener) {
         this.context = sharedContext.ofReplica(this::onBug);
         this.loop = context.loop();
+        this.turns = context.turns();
+        this.config = context.raft();
+        this.isRegistry = name.groupId() == GroupName.METADATA.groupId();
         this.name = name;
         this.store = recovered.store();
         this.cores = cores;
@@ -159,7 +166,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
                 this::onSnapshotSaved,
                 this::onStorageFailed);
         this.feed = new LogFeed(context.readExecutor(), context.snapshots(), this, machine);
-        this.log = new RaftEventLog(name, context.self(), context.turns().leadershipLines());
+        this.log = new RaftEventLog(name, context.self(), turns.leadershipLines());
         this.applier = new Applier(
                 context.self(),
                 context.time(),
@@ -170,9 +177,9 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
                 listener,
                 snapshots,
                 recovered.snapshotEnd());
-        this.upkeep =
-                new SegmentUpkeep(context.readExecutor(), context.turns().flushes(), this, machine, applier, snapshots);
+        this.upkeep = new SegmentUpkeep(context.readExecutor(), turns.flushes(), this, machine, applier, snapshots);
         this.notifier = new LeadershipNotifier(context.locator(), name, listener);
+        this.tail = context.tails().open(this);
         this.repairs = context.repairs().deskOf(context, this);
         begin(recovered);
         store.damage().ifPresentOrElse(damage -> quarantine(damage, Long.MAX_VALUE), this::tellOpened);
@@ -182,13 +189,10 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         core = cores.apply(recovered);
         tenure = MemberId.tenure(core.self());
         fitness = new LeaderFitness(
-                context.disk(),
-                core,
-                !name.equals(GroupName.METADATA),
-                context.raft().electionTimeoutTicks());
-        reads = new ReadBarrier(core, READ_PATIENCE * context.raft().electionTimeoutTicks());
+                context.disk(), core, !name.equals(GroupName.METADATA), config.electionTimeoutTicks());
+        reads = new ReadBarrier(core, READ_PATIENCE * config.electionTimeoutTicks());
         persists = new PersistQueue(
-                context.turns().flushes(),
+                turns.flushes(),
                 context.disk().space(),
                 context.observer(),
                 this,
@@ -290,7 +294,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     }
 
     public long appliedIndex() {
-        return applier.applied().index();
+        return applier.appliedIndex();
     }
 
     /** The last applied entry. */
@@ -363,8 +367,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         }
         deferredTicks = 0;
         boolean steady = crowded && core.leader().isPresent() && !core.isAboutToCampaign();
-        deferrableTicks =
-                steady && context.raft().hasTimeToSpare() ? context.raft().heartbeatTicks() - 1 : 0;
+        deferrableTicks = steady && config.hasTimeToSpare() ? config.heartbeatTicks() - 1 : 0;
         ticked &= state == State.RUNNING;
         return ticked;
     }
@@ -414,7 +417,11 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     }
 
     boolean isRegistry() {
-        return name.groupId() == GroupName.METADATA.groupId();
+        return isRegistry;
+    }
+
+    int crowdLimit() {
+        return config.crowdLimit();
     }
 
     /** Notes that this replica waits for its turn to campaign, or that the turn has come. */
@@ -434,7 +441,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         if (!ticked) {
             ticked = true;
             queued = false;
-            context.turns().ticked().add(this);
+            turns.ticked().add(this);
         }
     }
 
@@ -445,7 +452,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** Tells the core that a node has been silent for this many ticks. */
     void silent(NodeId node, int ticks) {
-        restUntil(context.turns().ticked().lastTick());
+        restUntil(turns.ticked().lastTick());
         deferrableTicks = 0;
         if (state == State.RUNNING) {
             run(() -> {
@@ -469,8 +476,9 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** The connection to a node broke. */
     public void disconnected(NodeId node) {
-        restUntil(context.turns().ticked().lastTick());
+        restUntil(turns.ticked().lastTick());
         deferrableTicks = 0;
+        turns.ticked().expectAbsentFollowers();
         runInput(() -> membersOn(node).forEach(core::disconnected));
     }
 
@@ -488,7 +496,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
      */
     public void awaitLinearizable(ReadBarrier.Reader reader) {
         run(() -> {
-            if (context.turns().ticked().isLate()) {
+            if (turns.ticked().isLate()) {
                 core.timeLost();
             }
             reads.ask(reader);
@@ -524,8 +532,8 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** Stops the replica, and closes the log after the queued writes. {@code onClosed} runs on the event loop. */
     public void stop(Runnable onClosed) {
         state = State.STOPPED;
-        context.tails().forget(this);
-        context.turns().ticked().remove(this);
+        tail.clear();
+        turns.ticked().remove(this);
         persists.discard();
         snapshots.discard();
         reads.abandon();
@@ -533,8 +541,8 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         // The group may continue without this member, in lower generations than it has campaigned in.
         notifier.withdraw();
         repairs.stop(() -> {
-            context.turns().flushes().close(this, onClosed);
-            context.turns().flushes().kick();
+            turns.flushes().close(this, onClosed);
+            turns.flushes().kick();
         });
     }
 
@@ -545,7 +553,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         tickIfNeeded();
         if (!dirty) {
             dirty = true;
-            context.turns().add(this);
+            turns.add(this);
         }
     }
 
@@ -564,12 +572,12 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         if (state != State.RUNNING) {
             return;
         }
-        outputs.loads().forEach(feed::load);
-        outputs.snapshotLoads().forEach(feed::load);
-        feed.releaseArrived();
+        feed.serve(outputs);
         applier.committed(outputs.commitIndex());
-        outputs.reads().forEach(reads::onOutcome);
-        outputs.events().forEach(this::tell);
+        if (!outputs.reads().isEmpty() || !outputs.events().isEmpty()) {
+            outputs.reads().forEach(reads::onOutcome);
+            outputs.events().forEach(this::tell);
+        }
     }
 
     private void tell(RaftEvent event) {
@@ -607,7 +615,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         notifier.notice(core);
         reads.release(appliedIndex());
         if (state == State.RUNNING) {
-            context.tails().changed(this);
+            tail.update();
             if (core.hasOutputs()) {
                 markDirty();
             }
@@ -815,7 +823,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         if (state == State.RUNNING || state == State.QUARANTINED) {
             log.failedByBug(bug);
             repairs.stop(repairs::over);
-            context.tails().forget(this);
+            tail.clear();
             fail(bug, "unexpected error: " + bug);
         } else {
             log.bugAfterTheEnd(bug);
@@ -830,7 +838,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     private void fail(Throwable fault, String why) {
         state = State.FAILED;
-        context.turns().ticked().remove(this);
+        turns.ticked().remove(this);
         failure = why;
         persists.discard();
         context.observer().onFailed(name.groupId(), fault);

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replica;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
-
 /**
  * Limits the memory for the tails of all logs on this node. Above the limit, one group after the other drops the older
  * half of its tail, the least recently active group first. Event loop only.
@@ -17,9 +14,19 @@ public final class TailBudget {
         void shrinkTail(long maxBytes);
     }
 
+    private static final Tail NO_TAIL = new Tail() {
+        @Override
+        public long tailBytes() {
+            return 0;
+        }
+
+        @Override
+        public void shrinkTail(long maxBytes) {}
+    };
+
     private final long maxBytes;
-    /** The size of each tail, the least recently changed one first. */
-    private final LinkedHashMap<Tail, Long> tails = new LinkedHashMap<>();
+    /** Joins the ends of a ring of all accounts with entries. The least recently changed one follows it. */
+    private final Account ends = new Account(NO_TAIL);
 
     private long bytes;
 
@@ -28,29 +35,54 @@ public final class TailBudget {
         this.maxBytes = maxBytes;
     }
 
-    /** Notes the new size of a tail, and shrinks tails until all of them fit. */
-    void changed(Tail tail) {
-        note(tail);
-        while (bytes > maxBytes) {
-            Map.Entry<Tail, Long> idlest = tails.entrySet().iterator().next();
-            Tail other = idlest.getKey();
-            other.shrinkTail(idlest.getValue() / 2);
-            note(other);
+    /** Starts to count a tail. */
+    Account open(Tail tail) {
+        return new Account(tail);
+    }
+
+    /** The part of the budget that one tail takes. */
+    final class Account {
+        private final Tail tail;
+        private long counted;
+        private Account older = this;
+        private Account newer = this;
+
+        private Account(Tail tail) {
+            this.tail = tail;
         }
-    }
 
-    /** Stops counting a tail. */
-    void forget(Tail tail) {
-        Long had = tails.remove(tail);
-        bytes -= had == null ? 0 : had;
-    }
+        /** Notes the present size of the tail, and shrinks tails until all of them fit. */
+        void update() {
+            if (tail.tailBytes() != counted) {
+                count();
+            }
+            while (bytes > maxBytes) {
+                Account idlest = ends.newer;
+                idlest.tail.shrinkTail(idlest.counted / 2);
+                idlest.count();
+            }
+        }
 
-    private void note(Tail tail) {
-        forget(tail);
-        long has = tail.tailBytes();
-        if (has > 0) {
-            tails.put(tail, has);
-            bytes += has;
+        /** Stops counting the tail, until the next update. */
+        void clear() {
+            bytes -= counted;
+            counted = 0;
+            older.newer = newer;
+            newer.older = older;
+            older = this;
+            newer = this;
+        }
+
+        private void count() {
+            clear();
+            counted = tail.tailBytes();
+            bytes += counted;
+            if (counted > 0) {
+                older = ends.older;
+                newer = ends;
+                older.newer = this;
+                ends.older = this;
+            }
         }
     }
 

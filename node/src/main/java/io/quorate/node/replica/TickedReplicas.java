@@ -40,6 +40,9 @@ public final class TickedReplicas {
     /** The group that was last checked for absent followers. */
     private long checkedGroup = -1;
 
+    /** How many passes over the idle replicas are left. None is needed while no follower is absent. */
+    private int passesLeft;
+
     private List<Replica> awake = new ArrayList<>();
     /** An empty list that is swapped with {@link #awake} in each tick, to avoid an allocation. */
     private List<Replica> ticking = new ArrayList<>();
@@ -91,7 +94,7 @@ public final class TickedReplicas {
         awake = ticking;
         ticks++;
         int campaigns = 0;
-        while (!queued.isEmpty() && campaigns < crowdLimit(queued.iterator().next())) {
+        while (!queued.isEmpty() && campaigns < queued.iterator().next().crowdLimit()) {
             Replica next = queued.iterator().next();
             queued.remove(next);
             next.setQueued(false);
@@ -102,7 +105,7 @@ public final class TickedReplicas {
         for (Replica replica : all) {
             if (replica.defersTick(ticks)) {
                 awake.add(replica);
-            } else if (replica.wantsToCampaign() && ++campaigns > crowdLimit(replica)) {
+            } else if (replica.wantsToCampaign() && ++campaigns > replica.crowdLimit()) {
                 replica.setQueued(true);
                 queued.add(replica);
             } else {
@@ -114,26 +117,31 @@ public final class TickedReplicas {
         lookForAbsentFollowers();
     }
 
-    private static int crowdLimit(Replica replica) {
-        return replica.context().raft().crowdLimit();
-    }
-
     private void deliver(Replica replica, int replicas) {
         // The registry keeps its heartbeats, which tell the other nodes soonest that a change is committed.
-        boolean crowded = replicas > crowdLimit(replica) && !replica.isRegistry();
+        boolean crowded = replicas > replica.crowdLimit() && !replica.isRegistry();
         if (replica.tick(ticks, crowded)) {
             awake.add(replica);
         } else if (replica.isRunning()) {
             idle.put(replica.name().groupId(), replica);
+            if (replica.core().missesFollowers()) {
+                expectAbsentFollowers();
+            }
         }
+    }
+
+    /** An idle leader may miss a follower from now on. The pass under way may be beyond it, so another one follows. */
+    void expectAbsentFollowers() {
+        passesLeft = 2;
     }
 
     /** A follower that returns usually wakes its leader with a campaign. An idle one or a learner does not. */
     private void lookForAbsentFollowers() {
-        for (int i = 0; i < CHECKS_PER_TICK; i++) {
+        for (int i = 0; i < CHECKS_PER_TICK && passesLeft > 0; i++) {
             Map.Entry<Long, Replica> next = idle.higherEntry(checkedGroup);
             if (next == null) {
                 checkedGroup = -1;
+                passesLeft--;
                 return;
             }
             checkedGroup = next.getKey();
@@ -169,6 +177,7 @@ public final class TickedReplicas {
 
     /** Tells all replicas that a node has been silent for this many ticks. */
     public void silent(NodeId node, int ticks) {
+        expectAbsentFollowers();
         for (Replica replica : awake) {
             replica.silent(node, ticks);
         }

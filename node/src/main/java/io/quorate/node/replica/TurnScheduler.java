@@ -19,6 +19,9 @@ import java.util.concurrent.Executor;
  * <p>Replicas are drained in the order of their first input. Event loop only.
  */
 public final class TurnScheduler {
+    /** This many replicas and their entries fit well into the processor's caches. */
+    private static final int BUNCH = 16;
+
     private final GuardedLoop loop;
     private final GroupCommit flushes;
     private final TickedReplicas ticked;
@@ -32,7 +35,7 @@ public final class TurnScheduler {
         this.loop = loop;
         this.leadershipLines = new RaftEventLog.Limit(loop.clock());
         this.ticked = new TickedReplicas(loop.clock());
-        this.flushes = new GroupCommit(loop, flushExecutor, this::run);
+        this.flushes = new GroupCommit(loop, flushExecutor, this::drainIfMany, this::run);
     }
 
     /** Delivers the ticks to the replicas of this scheduler. */
@@ -69,29 +72,53 @@ public final class TurnScheduler {
         run();
     }
 
-    /** Drains until nothing is left to drain. */
-    private void run() {
-        if (running) {
-            return;
+    /**
+     * Drains the replicas that got input, if they are many. At the end of a long turn they would have left the
+     * processor's caches. Their frames and their flush still wait for that end. Call only between two inputs.
+     */
+    public void drainIfMany() {
+        if (dirty.size() >= BUNCH && !running) {
+            drain(false);
         }
+    }
+
+    private void run() {
+        if (!running) {
+            drain(true);
+        }
+    }
+
+    /** Drains until nothing is left to drain. */
+    private void drain(boolean endsTurn) {
         running = true;
         try {
             do {
                 List<Replica> turn = dirty;
                 dirty = drained;
-                for (Replica replica : turn) {
-                    replica.drain();
-                }
-                // Start the flush first, so that the disk works while this thread applies entries.
-                flushes.kick();
-                for (Replica replica : turn) {
-                    replica.applyCommitted();
-                }
+                int from = 0;
+                do {
+                    int to = Math.min(from + BUNCH, turn.size());
+                    drain(turn.subList(from, to), endsTurn && to == turn.size());
+                    from = to;
+                } while (from < turn.size());
                 turn.clear();
                 drained = turn;
             } while (!dirty.isEmpty());
         } finally {
             running = false;
+        }
+    }
+
+    private void drain(List<Replica> bunch, boolean startsFlush) {
+        for (Replica replica : bunch) {
+            replica.drain();
+        }
+        if (startsFlush) {
+            // Start the flush first, so that the disk works while this thread applies entries.
+            flushes.kick();
+        }
+        for (Replica replica : bunch) {
+            replica.applyCommitted();
         }
     }
 }

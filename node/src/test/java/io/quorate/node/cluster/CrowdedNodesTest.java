@@ -6,14 +6,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.group.ReplicaObserver;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.PreVoteRequest;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -27,8 +33,18 @@ class CrowdedNodesTest {
     private final VirtualCluster cluster =
             new VirtualCluster(3, VirtualCluster.RAFT.quiescingAfter(50).crowdedAbove(CROWD_LIMIT));
 
+    private final List<Integer> logsPerFlush = new ArrayList<>();
+
     @BeforeEach
     void start() {
+        for (VirtualNode node : cluster.all()) {
+            node.observer = new ReplicaObserver() {
+                @Override
+                public void onFlushed(int groups, long sizeBytes, long nanos) {
+                    logsPerFlush.add(groups);
+                }
+            };
+        }
         cluster.all().forEach(VirtualNode::start);
         cluster.awaitReady();
         cluster.create("orders", PARTITIONS, 3, 0).value();
@@ -93,6 +109,53 @@ class CrowdedNodesTest {
         assertTrue(leaders()
                 .flatMap(group -> group.followers().stream())
                 .allMatch(follower -> follower.lagEntries() == 0 && follower.silentMillis() < 400));
+    }
+
+    @Test
+    @DisplayName("make the appends of one turn durable with one flush, however many partitions they are for")
+    void oneFlushPerTurn() {
+        cluster.create("payments", 120, 3, 0).value();
+        cluster.run(30_000);
+        VirtualNode leader = cluster.node(1);
+        List<AppendTarget> led = IntStream.range(0, 120)
+                .mapToObj(number -> new TopicPartition("payments", number))
+                .filter(partition -> cluster.leader(partition).id().equals(leader.id()))
+                .map(partition -> VirtualCluster.target(leader, partition))
+                .toList();
+        logsPerFlush.clear();
+
+        led.forEach(target -> VirtualCluster.send(target, plain("together")));
+        cluster.run(100);
+
+        assertEquals(List.of(40, 40, 40), logsPerFlush, "the leader and both followers");
+    }
+
+    @Test
+    @DisplayName("find an idle follower again that has come back without a word")
+    void silentReturn() {
+        cluster.run(30_000);
+        TopicPartition partition = new TopicPartition("orders", 0);
+        NodeId follower = cluster.follower(partition).id();
+        VirtualNode leader = cluster.leader(partition);
+        // The nodes still hear each other, so the follower notices nothing.
+        cluster.network()
+                .speak((from, to, message) ->
+                        to.equals(follower) && message instanceof PeerMessage.ForGroup sent && sent.groupId() > 0
+                                ? new PeerMessage.ForGroup(Long.MAX_VALUE, sent.message())
+                                : message);
+        cluster.append(partition, plain("missed"));
+        cluster.run(5_000);
+        assertEquals(
+                0,
+                VirtualCluster.marks(cluster.node(follower.value()), partition).highWatermark());
+
+        cluster.network().speak((from, to, message) -> message);
+        cluster.run(1_000);
+
+        assertEquals(leader.id(), cluster.leader(partition).id());
+        assertEquals(
+                1,
+                VirtualCluster.marks(cluster.node(follower.value()), partition).highWatermark());
     }
 
     @Test

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 
 @DisplayName("The budget for the tails of all groups")
 class TailBudgetTest {
-    private static final class Kept implements TailBudget.Tail {
+    private final class Kept implements TailBudget.Tail {
+        final TailBudget.Account account = budget.open(this);
         long bytes;
 
         @Override
@@ -28,9 +29,9 @@ class TailBudgetTest {
 
     private final TailBudget budget = new TailBudget(100);
 
-    private void grow(Kept group, long bytes) {
+    private static void grow(Kept group, long bytes) {
         group.bytes += bytes;
-        budget.changed(group);
+        group.account.update();
     }
 
     private static List<Long> sizes(Kept... groups) {
@@ -56,9 +57,9 @@ class TailBudgetTest {
         Kept a = new Kept();
         Kept b = new Kept();
         Kept c = new Kept();
-        grow(a, 40);
+        grow(a, 30);
         grow(b, 40);
-        grow(a, 0);
+        grow(a, 10);
 
         grow(c, 50);
 
@@ -101,8 +102,8 @@ class TailBudgetTest {
         Kept b = new Kept();
         grow(a, 90);
 
-        budget.forget(a);
-        budget.forget(a);
+        a.account.clear();
+        a.account.clear();
         grow(b, 100);
 
         assertEquals(List.of(90L, 100L), sizes(a, b));
@@ -116,7 +117,7 @@ class TailBudgetTest {
         Kept a = new Kept();
         a.bytes = 9;
 
-        none.changed(a);
+        none.open(a).update();
 
         assertEquals(0, a.bytes);
     }
