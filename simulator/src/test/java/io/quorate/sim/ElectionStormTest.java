@@ -9,7 +9,8 @@ import org.junit.jupiter.api.Test;
 
 @DisplayName("Hundreds of groups on slow disks")
 class ElectionStormTest {
-    private static final int GROUPS = 400;
+    /** So many that the bounds lie above the two election timeouts in which a silent crash is noticed. */
+    private static final int GROUPS = 600;
 
     @Test
     @DisplayName("elect leaders in less time than a vote and a first entry would take if each had its own force")

@@ -300,7 +300,8 @@ public record SimulationOptions(
                 faultyMillis,
                 20,
                 new RaftConfig(20, 3, PLENTY_BYTES, PLENTY_BYTES, 256, PLENTY_BYTES, PLENTY_BYTES).quiescingAfter(50),
-                LogStoreConfig.DEFAULT,
+                // Starts small, or the checkers would keep megabytes of zeros for each of hundreds of logs.
+                LogStoreConfig.DEFAULT.asOneOf(1),
                 new DiskLimits(400, 32 << 20, 16 << 20, 1_000),
                 HOUR_MILLIS,
                 maxInflightBytes,

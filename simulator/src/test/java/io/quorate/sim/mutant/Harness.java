@@ -16,6 +16,9 @@ enum Harness {
     CLUSTER(SeedRun.class, Invariant.values()),
     /** Whole clusters, each with consumer groups. */
     CONSUMERS(SeedRun.WithConsumerGroups.class, Invariant.values()),
+    /** Hundreds of groups that elect leaders at once, on slow disks. */
+    STORM(SeedRun.Storm.class, Invariant.values()),
+
     /** Only Raft cores, with disks in memory. This runs hundreds of times as many schedules in the same time. */
     CORE(RandomScheduleRun.class, ProtocolProperty.values()),
     /** One log store, on a disk that loses power, rots, or misdirects writes between logs. */

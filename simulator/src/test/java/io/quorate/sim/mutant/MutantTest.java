@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @DisplayName("The simulator")
 class MutantTest {
     @ParameterizedTest(name = "{0}")
-    @ValueSource(strings = {"M01", "M03", "M05", "M24"})
+    @ValueSource(strings = {"M01", "M03", "M05", "M24", "E83"})
     @DisplayName("finds a deliberate bug and names the broken invariant")
     void kills(String id) {
         MutantHunt hunt = new MutantHunt(Mutant.named(id)).run(1, 100);
@@ -55,10 +55,11 @@ class MutantTest {
         assertTrue(outcome.contains("BecamePreCandidate"), outcome);
     }
 
-    @Test
+    @ParameterizedTest(name = "{0}")
+    @ValueSource(strings = {"C1", "C6"})
     @DisplayName("reports nothing for a harmless change")
-    void sparesControl() {
-        MutantHunt hunt = new MutantHunt(Mutant.named("C1")).run(1, 5);
+    void sparesControl(String id) {
+        MutantHunt hunt = new MutantHunt(Mutant.named(id)).run(1, 5);
 
         assertFalse(hunt.isKilled(), () -> "flagged as " + hunt.fired());
     }

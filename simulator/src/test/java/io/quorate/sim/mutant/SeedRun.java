@@ -2,6 +2,8 @@
 package io.quorate.sim.mutant;
 
 import io.quorate.sim.PlotRun;
+import io.quorate.sim.fault.ElectionStorm;
+import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.run.Simulation;
 import io.quorate.sim.run.SimulationFailure;
 import io.quorate.sim.scenario.Scenario;
@@ -36,12 +38,24 @@ public final class SeedRun implements LongFunction<String> {
         }
     }
 
+    /** Runs an {@link ElectionStorm}. */
+    public static final class Storm implements LongFunction<String> {
+        private static final int GROUPS = 600;
+
+        @Override
+        public String apply(long seed) {
+            return outcomeOf(() -> ElectionStorm.run(seed, GROUPS));
+        }
+    }
+
     private static String outcomeOf(Runnable run) {
         try {
             run.run();
             return "";
         } catch (SimulationFailure failure) {
             return failure.invariant().name();
+        } catch (Violation violation) {
+            return violation.invariant().name();
         } catch (RuntimeException | Error unexpected) {
             return unexpected.toString();
         }
