@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerLiveness {
     /** The number of keep-alives per minimum election timeout. There are several because some may be lost. */
-    private static final int KEEP_ALIVES_PER_TIMEOUT = 4;
+    private static final int KEEP_ALIVES_PER_TIMEOUT = 3;
 
     private final int silenceTicks;
     private final int keepAliveTicks;

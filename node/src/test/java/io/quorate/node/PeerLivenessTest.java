@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class PeerLivenessTest {
     private static final NodeId N2 = new NodeId(2);
     private static final NodeId N3 = new NodeId(3);
-    private static final int TIMEOUT = 8;
+    private static final int TIMEOUT = 12;
 
     private final List<String> told = new ArrayList<>();
     private final PeerLiveness liveness = new PeerLiveness(
@@ -27,10 +27,12 @@ class PeerLivenessTest {
     }
 
     @Test
-    @DisplayName("sends four keep-alives per election timeout while a group is idle")
+    @DisplayName("sends three keep-alives per election timeout while a group is idle")
     void signs() {
+        tick(1, true);
         liveness.onContact(N2);
         tick(TIMEOUT - 1, true);
+
         assertEquals(List.of("sign", "sign", "sign"), told);
     }
 
