@@ -28,6 +28,8 @@ final class RegistryFollower implements MetadataService.Listener {
 
     private static final int MAX_SHARED_MEMBERSHIPS = 256;
 
+    private record Members(List<NodeId> voters, int version) {}
+
     private final NodeSettings settings;
     private final Supplier<MetadataService> metadata;
     private final LocalReplicas replicas;
@@ -42,7 +44,7 @@ final class RegistryFollower implements MetadataService.Listener {
     /** By name: the topics as the replicas have last followed them. */
     private final Map<String, TopicState> followed = new LinkedHashMap<>();
 
-    private final Map<Membership, Membership> memberships = new LinkedHashMap<>();
+    private final Map<Members, Membership> memberships = new LinkedHashMap<>();
 
     private int featureLevel;
     private boolean stopped;
@@ -152,9 +154,10 @@ final class RegistryFollower implements MetadataService.Listener {
         if (memberships.size() == MAX_SHARED_MEMBERSHIPS) {
             memberships.clear();
         }
-        Membership membership =
-                new Membership(voters.stream().map(RegistryFollower::shared).toList(), version);
-        return memberships.computeIfAbsent(membership, first -> first);
+        return memberships.computeIfAbsent(
+                new Members(voters, version),
+                first -> new Membership(
+                        voters.stream().map(RegistryFollower::shared).toList(), version));
     }
 
     private static NodeId shared(NodeId member) {

@@ -84,7 +84,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     private final ReplicaContext context;
 
-    // Copies from the context, the name and the core. Every message and tick needs them.
+    // Each message needs these parts of the context, the name and the core. Copies spare it the cache misses.
     private final GuardedLoop loop;
     private final TurnScheduler turns;
     private final RaftConfig config;

@@ -16,7 +16,8 @@ import java.util.concurrent.Executor;
  * Drains all replicas that got input in one turn of the event loop together. Their messages then share frames, and
  * their writes share a flush.
  *
- * <p>Replicas are drained in the order of their first input. Event loop only.
+ * <p>Replicas are drained in the order of their first input. A turn with many replicas drains them in bunches, as they
+ * come. Event loop only.
  */
 public final class TurnScheduler {
     /** This many replicas and their entries fit well into the processor's caches. */

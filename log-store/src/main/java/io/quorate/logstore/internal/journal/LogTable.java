@@ -35,7 +35,6 @@ final class LogTable {
             return 0;
         }
         log.discard();
-
         gone.add(groupId);
         return openRound;
     }
