@@ -100,21 +100,6 @@ class LauncherTest {
     }
 
     @Test
-    @DisplayName("gives a server large pages only where the system offers them, and lets the user switch them off")
-    void largePages() throws Exception {
-        Path mode = Path.of("/sys/kernel/mm/transparent_hugepage/enabled");
-        boolean offered = Files.exists(mode) && !Files.readString(mode).contains("[never]");
-        String on = "-XX:+UseTransparentHugePages";
-        String off = "-XX:-UseTransparentHugePages";
-
-        List<String> options = run(Map.of("QUORATE_JAVA_OPTS", off), "server").lines();
-
-        assertEquals(offered, options.contains(on));
-        assertTrue(options.indexOf(on) < options.indexOf(off), "the JVM takes the last one");
-        assertFalse(run(Map.of(), "version").lines().contains(on));
-    }
-
-    @Test
     @DisplayName("passes the arguments on unchanged")
     void arguments() throws Exception {
         Ran ran = run(Map.of(), "append", "two words", "", "*");

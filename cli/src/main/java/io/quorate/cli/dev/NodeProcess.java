@@ -69,9 +69,6 @@ record NodeProcess(int id, Path configFile, Path log, String heap, List<String> 
         command.add("-XX:+UseSerialGC");
         command.add("-XX:+ExitOnOutOfMemoryError");
         command.addAll(COMPILER_OPTIONS);
-        if (offersLargePages()) {
-            command.add("-XX:+UseTransparentHugePages");
-        }
         command.add("-Xlog:disable");
         command.add("-Dio.grpc.netty.shaded.io.netty.leakDetection.level=disabled");
         command.add("-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false");
@@ -93,16 +90,6 @@ record NodeProcess(int id, Path configFile, Path log, String heap, List<String> 
         command.add("--config");
         command.add(configFile.toString());
         return command;
-    }
-
-    /** As in bin/quorate. Only the JVMs of Linux know the option. */
-    private static boolean offersLargePages() {
-        try {
-            String mode = Files.readString(Path.of("/sys/kernel/mm/transparent_hugepage/enabled"));
-            return mode.contains("[always]") || mode.contains("[madvise]");
-        } catch (IOException otherSystem) {
-            return false;
-        }
     }
 
     /** The last lines of its output. */
