@@ -59,7 +59,7 @@ class MutantTest {
     @ValueSource(strings = {"C1", "C6"})
     @DisplayName("reports nothing for a harmless change")
     void sparesControl(String id) {
-        MutantHunt hunt = new MutantHunt(Mutant.named(id)).run(1, 3);
+        MutantHunt hunt = new MutantHunt(Mutant.named(id)).run(1, 5);
 
         assertFalse(hunt.isKilled(), () -> "flagged as " + hunt.fired());
     }
