@@ -5,19 +5,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.sim.fault.ElectionStorm;
 import org.junit.jupiter.api.DisplayName;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("Hundreds of groups on slow disks")
 class ElectionStormTest {
-    /** So many that the bounds lie above the two election timeouts in which a silent crash is noticed. */
-    private static final int GROUPS = 600;
-
-    @Test
+    /** The mutant E83 runs with 600 groups, so the unchanged code must pass at that size too. */
+    @ParameterizedTest(name = "{0} groups")
+    @ValueSource(ints = {400, 600})
     @DisplayName("elect leaders in less time than a vote and a first entry would take if each had its own force")
-    void electTogether() {
-        ElectionStorm.Report report = ElectionStorm.run(1, GROUPS);
+    void electTogether(int groups) {
+        ElectionStorm.Report report = ElectionStorm.run(1, groups);
 
-        long forcesMillis = GROUPS * 2 * 3;
+        long forcesMillis = groups * 2 * 3;
         assertTrue(report.afterOutageMillis() < forcesMillis, report::toString);
         assertTrue(report.afterCrashMillis() < forcesMillis / 3, report::toString);
     }
