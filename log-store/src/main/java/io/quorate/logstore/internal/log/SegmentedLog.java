@@ -49,6 +49,7 @@ import java.util.function.UnaryOperator;
  *
  * <p>Invariants: The segments have no gaps between them. All except the last are fully durable. {@code flushStart} is
  * true exactly when everything before the write position is durable. {@code tally} belongs to the active segment.
+ * Appends, cuts and trims must all keep these invariants, so they stay in one class.
  */
 public final class SegmentedLog {
     private static final int READ_BUFFER_BYTES = 16 << 10;
