@@ -17,7 +17,7 @@ class ElectionStormTest {
     void electTogether(int groups) {
         ElectionStorm.Report report = ElectionStorm.run(1, groups);
 
-        long forcesMillis = groups * 2 * 3;
+        long forcesMillis = groups * 2L * 3;
         assertTrue(report.afterOutageMillis() < forcesMillis, report::toString);
         assertTrue(report.afterCrashMillis() < forcesMillis / 3, report::toString);
     }
