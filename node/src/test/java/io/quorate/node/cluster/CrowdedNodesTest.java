@@ -122,6 +122,7 @@ class CrowdedNodesTest {
                 .filter(partition -> cluster.leader(partition).id().equals(leader.id()))
                 .map(partition -> VirtualCluster.target(leader, partition))
                 .toList();
+        cluster.all().forEach(VirtualNode::flushAtOnce);
         logsPerFlush.clear();
 
         led.forEach(target -> VirtualCluster.send(target, plain("together")));

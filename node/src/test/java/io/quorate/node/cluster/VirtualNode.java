@@ -44,6 +44,7 @@ final class VirtualNode {
 
         boolean alive = true;
         boolean diskHangs;
+        boolean flushesAtOnce;
         int backgroundTasks;
         int heldFrom = Integer.MAX_VALUE;
         long nanosPerOperation;
@@ -71,6 +72,8 @@ final class VirtualNode {
         void flush(Runnable task) {
             if (diskHangs) {
                 hanging.add(task);
+            } else if (flushesAtOnce) {
+                begin(task);
             } else {
                 executor(FLUSH_NANOS).execute(() -> begin(task));
             }
@@ -297,6 +300,11 @@ final class VirtualNode {
     /** Makes each write and each force of a flush take this time. They run one after the other. */
     void slowDisk(long nanosPerOperation) {
         process.nanosPerOperation = nanosPerOperation;
+    }
+
+    /** Lets the flush thread run as soon as it has a task, even in the middle of a turn. */
+    void flushAtOnce() {
+        process.flushesAtOnce = true;
     }
 
     void unhangDisk() {
