@@ -2,7 +2,11 @@
 package io.quorate.live;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.LogRecord;
+import io.quorate.client.Producer;
+import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  *       -Dpartitions=10000 [-Dpartitions.flushDelayMs=3] [-Dpartitions.recordBytes=16384] [-Dpartitions.restSeconds=15]
  * </pre>
  *
- * <p>The delay needs {@code strace}. With {@code recordBytes}, every partition gets one record of that size.
+ * <p>The delay needs a C compiler. With {@code recordBytes}, every partition gets one record of that size.
  */
 @DisplayName("Thousands of partitions on real processes")
 @EnabledIfSystemProperty(
@@ -47,6 +51,9 @@ class PartitionFiguresTest {
     void measure() throws IOException, InterruptedException {
         try (LiveCluster cluster = LiveCluster.start(directory, 3, DEFAULT_SIZES, launcher());
                 QuorateClient client = cluster.connect(Duration.ofSeconds(30))) {
+            if (FLUSH_DELAY_MILLIS > 0) {
+                checkFlushDelay(client);
+            }
             ManyPartitions partitions = new ManyPartitions(client, PARTITIONS);
             createAndRest(cluster, partitions);
             killAndRestart(cluster.node(3), partitions);
@@ -106,20 +113,24 @@ class PartitionFiguresTest {
                 partition -> partition.leaderId() == partition.replicas().get(0));
     }
 
-    private List<String> launcher() {
+    private List<String> launcher() throws IOException {
         String shipped = ShippedLauncher.in(directory).toString();
-        // With -D the node itself is the process that the test has started, and gets its signals.
-        return FLUSH_DELAY_MILLIS == 0
-                ? List.of(shipped)
-                : List.of(
-                        "strace",
-                        "-D",
-                        "-f",
-                        "--seccomp-bpf",
-                        "--output=/dev/null",
-                        "--trace=fsync,fdatasync",
-                        "--inject=fsync,fdatasync:delay_exit=" + FLUSH_DELAY_MILLIS + "ms",
-                        shipped);
+        return FLUSH_DELAY_MILLIS == 0 ? List.of(shipped) : SlowFlushes.around(shipped, FLUSH_DELAY_MILLIS, directory);
+    }
+
+    /** The loader ignores a library that it cannot preload, and the figures would then be those of a fast disk. */
+    private static void checkFlushDelay(QuorateClient client) {
+        client.admin().createTopic("probe", 1, 3);
+        long leastNanos = Long.MAX_VALUE;
+        try (Producer producer = client.producer("probe", ProducerConfig.DEFAULT)) {
+            for (int record = 0; record < 200; record++) {
+                long begin = System.nanoTime();
+                producer.send(LogRecord.of(new byte[1])).join();
+                leastNanos = Math.min(leastNanos, System.nanoTime() - begin);
+            }
+        }
+        client.admin().deleteTopic("probe");
+        assertTrue(leastNanos >= TimeUnit.MILLISECONDS.toNanos(FLUSH_DELAY_MILLIS), "every flush is delayed");
     }
 
     private static void printHandles(String state, LiveCluster.Node node) throws IOException {
