@@ -459,6 +459,11 @@ public final class RaftCore {
         core.log().shrinkTail(maxBytes);
     }
 
+    /** Whether this member leads, and has yet to send a follower applied entries from memory. */
+    public boolean isTailNeeded() {
+        return core.role().firstIndexToKeep() <= core.log().appliedIndex();
+    }
+
     /** The first index that is still in memory; {@code lastIndex() + 1} when none is. */
     public long tailStart() {
         return core.log().tailStart();

@@ -429,6 +429,22 @@ class LeaderTest {
     }
 
     @Test
+    @DisplayName("the tail is needed only while a follower that is there has yet to be sent applied entries")
+    void tailIsNeeded() {
+        RaftCore core = leaderWithSlowFollower(2);
+        assertTrue(core.isTailNeeded());
+
+        core.step(N3, new AppendAccepted(2, 3));
+        core.drain();
+        assertFalse(core.isTailNeeded(), "the last entry is on its way");
+
+        commitWithN2(core);
+        assertTrue(core.isTailNeeded());
+        core.disconnected(N3);
+        assertFalse(core.isTailNeeded(), "it is away");
+    }
+
+    @Test
     @DisplayName("for a follower that is served from disk, no additional entries stay in memory")
     void hopelessFollowerTakesNoMemory() {
         RaftCore core = leaderWithSlowFollower(6);

@@ -186,7 +186,8 @@ public final class ConfigKeys {
             bytes(0, 16 * GIB),
             NodeSettings.DEFAULT_MAX_TAIL_BYTES,
             "Memory for the newest applied records of all partitions together. Idle partitions give up"
-                    + " theirs first. `raft.tail_bytes` limits each partition.");
+                    + " theirs first. Those without a recent reader or a lagging follower share a sixteenth of it, or"
+                    + " 4MiB if that is more. `raft.tail_bytes` limits each partition.");
 
     static final ConfigKey<Long> MAX_UNREAD_BYTES = withDefault(
             "limits.max_unread_bytes",

@@ -165,6 +165,7 @@ final class LogReader implements ReadSession {
         if (state != State.READING || busy || partition.replica().isBeingReplaced() || !ready()) {
             return;
         }
+        partition.replica().noteReader();
         long applied = partition.replica().appliedIndex();
         long lowWatermark = partition.lowWatermark();
         // Entries before the first kept index hold no kept records, so they can be skipped.

@@ -62,6 +62,9 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** How long a read waits for its index to be applied, in election timeouts. */
     private static final int READ_PATIENCE = 4;
 
+    /** How long after a read the tail counts as being in use, in election timeouts. Clients that poll come back. */
+    private static final int READER_MEMORY = 100;
+
     private static final long SHORTAGE_PAUSE_NANOS = 200_000_000;
 
     /**
@@ -131,6 +134,8 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** The last tick that the core has counted, or knows to be left out. */
     private long lastTick;
+    /** The tail is kept for readers before this tick. */
+    private long readUntilTick;
 
     /**
      * Starts the replica, in quarantine if its log is damaged.
@@ -627,6 +632,16 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     @Override
     public long tailBytes() {
         return core.tailBytes();
+    }
+
+    @Override
+    public boolean isTailInUse() {
+        return turns.ticked().lastTick() < readUntilTick || core.isTailNeeded();
+    }
+
+    /** Notes that a client reads this replica, so that it keeps more entries in memory for a while. */
+    public void noteReader() {
+        readUntilTick = turns.ticked().lastTick() + (long) READER_MEMORY * config.electionTimeoutTicks();
     }
 
     @Override

@@ -2,12 +2,16 @@
 package io.quorate.node.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk.Operation;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.raft.RaftConfig;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -30,11 +34,36 @@ class TailMemoryTest {
             }
         }
 
-        assertEquals(idleFromDisk, readsDisk(cluster, idle), "the idle one");
-        assertEquals(busyFromDisk, readsDisk(cluster, busy), "the busy one");
+        assertEquals(idleFromDisk, readsDisk(cluster, idle, BATCHES), "the idle one");
+        assertEquals(busyFromDisk, readsDisk(cluster, busy, BATCHES), "the busy one");
     }
 
-    private static boolean readsDisk(VirtualCluster cluster, TopicPartition partition) {
+    @Test
+    @DisplayName("exceed 4 MiB only for a partition that a client has read lately")
+    void forReaders() {
+        VirtualCluster cluster =
+                new VirtualCluster(1, new RaftConfig(20, 3, 64 << 10, 256 << 10, 8, 256 << 10, 16 << 20));
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+        TopicPartition read = cluster.topic("read");
+        TopicPartition unread = cluster.topic("unread");
+        cluster.read(cluster.node(1), read, VirtualCluster.from(0));
+        int batches = 60;
+
+        for (int batch = 0; batch < batches; batch++) {
+            cluster.append(read, VirtualCluster.plain(TEN_KILOBYTES.repeat(9)));
+            cluster.append(unread, VirtualCluster.plain(TEN_KILOBYTES.repeat(9)));
+        }
+
+        assertFalse(readsDisk(cluster, read, batches));
+        assertTrue(readsDisk(cluster, unread, batches));
+
+        cluster.run(60_000);
+        cluster.append(read, VirtualCluster.plain("after the reader has left"));
+        assertTrue(readsDisk(cluster, read, batches + 1));
+    }
+
+    private static boolean readsDisk(VirtualCluster cluster, TopicPartition partition, int batches) {
         AtomicInteger reads = new AtomicInteger();
         VirtualNode node = cluster.node(1);
         node.disk().inject(Operation.READ, path -> {
@@ -44,7 +73,7 @@ class TailMemoryTest {
             return false;
         });
         assertEquals(
-                BATCHES,
+                batches,
                 cluster.read(node, partition, VirtualCluster.from(0)).entries.size());
         node.disk().heal();
         return reads.get() > 0;

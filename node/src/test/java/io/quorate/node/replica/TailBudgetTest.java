@@ -15,10 +15,16 @@ class TailBudgetTest {
     private final class Kept implements TailBudget.Tail {
         final TailBudget.Account account = budget.open(this);
         long bytes;
+        boolean isInUse;
 
         @Override
         public long tailBytes() {
             return bytes;
+        }
+
+        @Override
+        public boolean isTailInUse() {
+            return isInUse;
         }
 
         @Override
@@ -27,7 +33,7 @@ class TailBudgetTest {
         }
     }
 
-    private final TailBudget budget = new TailBudget(100);
+    private TailBudget budget = new TailBudget(100);
 
     private static void grow(Kept group, long bytes) {
         group.bytes += bytes;
@@ -93,6 +99,54 @@ class TailBudgetTest {
         assertEquals(kept, budget.bytes());
         assertTrue(kept <= 100, kept + " bytes");
         assertEquals(7, all.get(4_999).bytes, "the newest tail is not shrunk");
+    }
+
+    @Test
+    @DisplayName("gives spare tails only their own small limit, and the rest to tails in use")
+    void spare() {
+        budget = new TailBudget(100, 20);
+        Kept read = new Kept();
+        Kept unread = new Kept();
+        read.isInUse = true;
+
+        grow(read, 80);
+        grow(unread, 80);
+
+        assertEquals(List.of(80L, 20L), sizes(read, unread));
+    }
+
+    @Test
+    @DisplayName("shrinks spare tails before any tail in use, and then keeps the limit for all")
+    void spareFirst() {
+        budget = new TailBudget(100, 20);
+        Kept read = new Kept();
+        Kept unread = new Kept();
+        read.isInUse = true;
+        grow(read, 80);
+        grow(unread, 20);
+
+        grow(read, 10);
+        assertEquals(List.of(90L, 10L), sizes(read, unread));
+
+        grow(read, 30);
+        assertEquals(List.of(60L, 0L), sizes(read, unread));
+    }
+
+    @Test
+    @DisplayName("notices that a tail has come into use, or is not used any more")
+    void changeOfUse() {
+        budget = new TailBudget(100, 20);
+        Kept a = new Kept();
+        Kept b = new Kept();
+        grow(a, 20);
+
+        a.isInUse = true;
+        grow(b, 20);
+        assertEquals(List.of(20L, 20L), sizes(a, b));
+
+        a.isInUse = false;
+        grow(a, 4);
+        assertEquals(List.of(12L, 5L), sizes(a, b));
     }
 
     @Test
