@@ -22,11 +22,11 @@ import java.util.stream.Stream;
  * writes.
  */
 public final class PartitionComparison {
-    /** A warm-up is as long as this many turns. */
-    private static final int WARM_UP_TURNS = 3;
+    /** A warm-up is as long as this many turns. On two cores, the JVMs compile for half a minute under each new load. */
+    private static final int WARM_UP_TURNS = 6;
 
     /** These run first and are not measured, so that the JVMs have compiled the code for large and for small batches. */
-    private static final List<String> WARM_UPS = List.of("full:1", "full:100", "full:1");
+    private static final List<String> WARM_UPS = List.of("full:1", "full:100");
 
     private static final int QUIET_CHECK_MILLIS = 200;
     private static final int MAX_QUIET_CHECKS = 10;
