@@ -21,6 +21,7 @@ import java.util.function.Predicate;
 
 /** Topics with thousands of partitions together, and ways to wait for all of them. */
 final class ManyPartitions {
+    private static final String PREFIX = "many-";
     private static final int PER_TOPIC = 1_000;
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
@@ -35,7 +36,7 @@ final class ManyPartitions {
 
     void create() {
         for (int made = 0; made < count; made += PER_TOPIC) {
-            topics.add(client.admin().createTopic("many-" + topics.size(), Math.min(PER_TOPIC, count - made), 3));
+            topics.add(client.admin().createTopic(PREFIX + topics.size(), Math.min(PER_TOPIC, count - made), 3));
         }
     }
 
@@ -79,7 +80,10 @@ final class ManyPartitions {
         poll(1, "node " + node.id() + " serves all its replicas", () -> {
             for (Admin.GroupInfo group :
                     client.admin().describeCluster(node.clientAddress()).localGroups()) {
-                if (group.leaderId() != 0 && group.commitIndex() > 0 && group.commitIndex() == group.lastIndex()) {
+                if (group.topic().startsWith(PREFIX)
+                        && group.leaderId() != 0
+                        && group.commitIndex() > 0
+                        && group.commitIndex() == group.lastIndex()) {
                     serving.add(group.groupId());
                 }
             }
