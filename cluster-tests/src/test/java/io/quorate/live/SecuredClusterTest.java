@@ -95,8 +95,6 @@ class SecuredClusterTest {
         admin.admin().createTopic("shared", 3, 3);
         try (NumberedLoad bystander = new NumberedLoad(newUser("bystander", "calm"), "calm", 0, 200)) {
             bystander.awaitProgress("at first", 10);
-            // The first pause is the bystander's own login at nodes that have just started. No change has happened yet.
-            bystander.longestPauseMillis();
             assertEnds(
                     newUser("ann", "shared"),
                     Kind.UNAUTHENTICATED,
