@@ -41,10 +41,7 @@ class TailMemoryTest {
     @Test
     @DisplayName("exceed 4 MiB only for a partition that a client has read lately")
     void forReaders() {
-        VirtualCluster cluster =
-                new VirtualCluster(1, new RaftConfig(20, 3, 64 << 10, 256 << 10, 8, 256 << 10, 16 << 20));
-        cluster.all().forEach(VirtualNode::start);
-        cluster.awaitReady();
+        VirtualCluster cluster = withLongTails(1);
         TopicPartition read = cluster.topic("read");
         TopicPartition unread = cluster.topic("unread");
         cluster.read(cluster.node(1), read, VirtualCluster.from(0));
@@ -63,15 +60,49 @@ class TailMemoryTest {
         assertTrue(readsDisk(cluster, read, batches + 1));
     }
 
-    private static boolean readsDisk(VirtualCluster cluster, TopicPartition partition, int batches) {
+    @Test
+    @DisplayName("exceed 4 MiB at a leader whose follower lags, so that the follower is served from memory")
+    void forFollowers() {
+        VirtualCluster cluster = withLongTails(3);
+        TopicPartition partition = cluster.topic("unread");
+        VirtualNode slow = cluster.follower(partition);
+        slow.slowDisk(20_000_000);
+        AtomicInteger reads = countSegmentReads(cluster.leader(partition));
+        int batches = 80;
+
+        for (int batch = 0; batch < batches; batch++) {
+            cluster.append(partition, VirtualCluster.plain(TEN_KILOBYTES.repeat(9)));
+        }
+        long lag = batches - VirtualCluster.marks(slow, partition).highWatermark();
+        cluster.run(20_000);
+
+        assertTrue(lag > 50, "the follower lagged by " + lag + " batches");
+        assertEquals(batches, VirtualCluster.marks(slow, partition).highWatermark());
+        assertEquals(0, reads.get());
+    }
+
+    private static VirtualCluster withLongTails(int nodes) {
+        VirtualCluster cluster =
+                new VirtualCluster(nodes, new RaftConfig(20, 3, 64 << 10, 256 << 10, 8, 256 << 10, 16 << 20));
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+        return cluster;
+    }
+
+    private static AtomicInteger countSegmentReads(VirtualNode node) {
         AtomicInteger reads = new AtomicInteger();
-        VirtualNode node = cluster.node(1);
         node.disk().inject(Operation.READ, path -> {
             if (path.toString().endsWith(".log")) {
                 reads.incrementAndGet();
             }
             return false;
         });
+        return reads;
+    }
+
+    private static boolean readsDisk(VirtualCluster cluster, TopicPartition partition, int batches) {
+        VirtualNode node = cluster.node(1);
+        AtomicInteger reads = countSegmentReads(node);
         assertEquals(
                 batches,
                 cluster.read(node, partition, VirtualCluster.from(0)).entries.size());
