@@ -113,6 +113,8 @@ final class PausingReaders implements AutoCloseable {
 
     @Override
     public void close() {
+        // The shutdown does not reach a call that the node has ended. Only a cancel frees its unread responses.
+        readers.forEach(reader -> reader.call.cancel("the test is over", null));
         connections.forEach(ManagedChannel::shutdownNow);
     }
 }
