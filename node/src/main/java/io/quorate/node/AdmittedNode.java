@@ -270,7 +270,8 @@ final class AdmittedNode {
                 settings.raft().electionTimeoutTicks(),
                 all::members,
                 () -> gossip.changes() + metadata.replica().appliedIndex());
-        ticks = new NodeTicks(loop, settings.tickMillis(), time, disk, ticked, balancer, liveness, gossip::tellAll);
+        ticks = new NodeTicks(
+                loop, settings.tickMillis(), time, disk, ticked, balancer, liveness, peers::isUp, gossip::tellAll);
         scrubber =
                 new Scrubber(loop, background, disk, turns.flushes(), observer, scrubs, all::running, settings.scrub());
         router = new RequestRouter(

@@ -7,6 +7,8 @@ import io.quorate.node.replica.TickedReplicas;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.time.ClusterClock;
+import io.quorate.raft.log.NodeId;
+import java.util.function.Predicate;
 
 /** Delivers ticks to all parts of a node that count them. Event loop only. */
 final class NodeTicks {
@@ -25,6 +27,7 @@ final class NodeTicks {
     private final TickedReplicas ticked;
     private final LeaderBalancer balancer;
     private final PeerLiveness liveness;
+    private final Predicate<NodeId> isUp;
     private final Runnable onDiskFitness;
     private EventLoop.Timer timer = () -> {};
     private long tickedUntilNanos;
@@ -40,6 +43,7 @@ final class NodeTicks {
             TickedReplicas ticked,
             LeaderBalancer balancer,
             PeerLiveness liveness,
+            Predicate<NodeId> isUp,
             Runnable onDiskFitness) {
         this.loop = loop;
         this.tickMillis = tickMillis;
@@ -48,6 +52,7 @@ final class NodeTicks {
         this.ticked = ticked;
         this.balancer = balancer;
         this.liveness = liveness;
+        this.isUp = isUp;
         this.onDiskFitness = onDiskFitness;
     }
 
@@ -96,6 +101,7 @@ final class NodeTicks {
         }
         diskUnfit = disk.isUnfit();
         ticked.tick();
+        ticked.lookForAbsentFollowers(isUp);
         balancer.tick();
         liveness.tick(ticked.idleCount() > 0);
     }

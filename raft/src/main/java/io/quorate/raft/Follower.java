@@ -45,6 +45,9 @@ final class Follower implements MemberRole {
     private long verifiedIndex;
     /** Whether the leader is to be told, at the end of the turn, up to where this log equals its own. */
     private boolean acknowledge;
+    /** The member that is called instead of the next campaign; see {@link RaftCore#callInsteadOfCampaign}. */
+    private Optional<NodeId> presumedLeader = Optional.empty();
+
     /** Reads of this member's driver that wait for the leader. */
     private final ForwardedReads reads;
 
@@ -78,7 +81,11 @@ final class Follower implements MemberRole {
         ticksSinceLeader++;
         refuse(reads.tick(), ReadOutcome.Reason.NO_ANSWER, leader);
         if (core.mayCampaign() && timer.expiresOnTick()) {
-            if (leader.isEmpty()) {
+            if (leader.isEmpty() && presumedLeader.isPresent()) {
+                call(presumedLeader.get());
+                presumedLeader = Optional.empty();
+                timer.restart();
+            } else if (leader.isEmpty()) {
                 core.campaign(CampaignCause.NO_LEADER, "no leader in sight", timer.earlyCampaign());
             } else {
                 core.campaign(
@@ -91,6 +98,15 @@ final class Follower implements MemberRole {
 
     void postponeCampaign() {
         timer.restart();
+    }
+
+    void callInsteadOfCampaign(NodeId presumed) {
+        presumedLeader = Optional.of(presumed);
+    }
+
+    /** Tells a leader, which may be quiescent, that this member counts time. */
+    private void call(NodeId leading) {
+        core.reply(leading, new HeartbeatResponse(core.term(), HeartbeatResponse.NO_ROUND));
     }
 
     /** Committed entries are in the log of every later leader (paper §5.4.3), so the commit index counts, too. */
@@ -150,7 +166,7 @@ final class Follower implements MemberRole {
         ticksSinceLeader = 0;
         timer.restart();
         if (leader.isPresent() && !leader.equals(by)) {
-            core.reply(leader.get(), new HeartbeatResponse(core.term(), 0));
+            call(leader.get());
         }
     }
 

@@ -260,6 +260,11 @@ final class FollowerProgress {
         receivedIndex = index.orElse(0);
     }
 
+    /** The last probe has probably not reached the follower, so another one may be sent. */
+    void probeLost() {
+        probeOutstanding = false;
+    }
+
     /** The latest round of heartbeats that the follower has answered; 0 if none. */
     long answeredRound() {
         return answeredRound;

@@ -164,7 +164,7 @@ final class Leader implements MemberRole {
         quiesceWithAll();
         ticksSinceHeartbeat++;
         if (!core.isQuiescent() && ticksSinceHeartbeat >= core.config().heartbeatTicks()) {
-            heartbeatLeftOut = appendsReplaceHeartbeat();
+            heartbeatLeftOut = mayLeaveOutHeartbeat();
             if (heartbeatLeftOut) {
                 ticksSinceHeartbeat = 0;
             } else {
@@ -175,11 +175,13 @@ final class Leader implements MemberRole {
     }
 
     /**
-     * Whether new entries stand in for the heartbeat that is due: always if all followers have acknowledged one, and every
-     * other time while they are on their way. So the followers hear from this leader at least every second interval.
+     * Whether the heartbeat that is due is needless: always if all followers have acknowledged a new entry, and every
+     * other time while entries or the last heartbeat are on their way. A busy follower would only fall further behind.
+     * So the followers hear from this leader at least every second interval.
      */
-    private boolean appendsReplaceHeartbeat() {
-        boolean underWay = !heartbeatLeftOut && log.lastIndex() > lastIndexAtHeartbeat && !missesFollowers();
+    private boolean mayLeaveOutHeartbeat() {
+        boolean entriesUnderWay = log.lastIndex() > lastIndexAtHeartbeat && !missesFollowers();
+        boolean underWay = !heartbeatLeftOut && (entriesUnderWay || replication.awaitsAnswerToHeartbeat());
         return core.isCrowded()
                 && core.config().hasTimeToSpare()
                 && reads.isEmpty()
@@ -304,6 +306,13 @@ final class Leader implements MemberRole {
             }
         }
         return false;
+    }
+
+    List<NodeId> absentFollowers() {
+        return followers.stream()
+                .filter(FollowerProgress::isAbsent)
+                .map(FollowerProgress::follower)
+                .toList();
     }
 
     void rested(int ticks) {

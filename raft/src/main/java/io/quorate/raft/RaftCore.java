@@ -141,9 +141,10 @@ public final class RaftCore {
      *
      * <ul>
      *   <li>New entries take the place of the next heartbeat; of every second one until all followers acknowledge them.
+     *   <li>Every second heartbeat is also left out while a follower has not answered the last one.
      *   <li>The group quiesces after one heartbeat interval.
-     *   <li>It also quiesces while a minority is absent. The driver must then {@link #wake} the leader now and then;
-     *       see {@link #missesFollowers}.
+     *   <li>It also quiesces while a minority is absent. The driver must then {@link #wake} the leader now and then, if
+     *       one of the {@link #absentFollowers} may be back.
      *   <li>Of two members that ask each other for a pre-vote, one withdraws.
      * </ul>
      */
@@ -155,6 +156,17 @@ public final class RaftCore {
     public void postponeCampaign() {
         if (core.role() instanceof Follower follower) {
             follower.postponeCampaign();
+        }
+    }
+
+    /**
+     * Tells a follower without a leader that this member probably leads. When its time is up, the follower calls that
+     * member and waits another election timeout. A call wakes a quiescent leader, as a pre-vote does, but no other
+     * member.
+     */
+    public void callInsteadOfCampaign(NodeId presumedLeader) {
+        if (core.role() instanceof Follower follower && core.isPeer(presumedLeader)) {
+            follower.callInsteadOfCampaign(presumedLeader);
         }
     }
 
@@ -374,6 +386,11 @@ public final class RaftCore {
     /** Whether this member leads, and a follower is absent. A quiescent leader may not notice that it is back. */
     public boolean missesFollowers() {
         return core.role() instanceof Leader leader && leader.missesFollowers();
+    }
+
+    /** The followers that {@link #missesFollowers} refers to. */
+    public List<NodeId> absentFollowers() {
+        return core.role() instanceof Leader leader ? leader.absentFollowers() : List.of();
     }
 
     /** Whether the election timer ends with the next tick. A driver paces campaigns by withholding that tick. */

@@ -8,6 +8,7 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.AppendRejected;
 import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.Heartbeat;
+import io.quorate.raft.message.HeartbeatResponse;
 import io.quorate.raft.message.SnapshotReceived;
 import java.util.ArrayList;
 import java.util.List;
@@ -115,6 +116,10 @@ final class Replication {
     }
 
     void heartbeatAnswered(FollowerProgress follower, long round, OptionalLong receivedIndex) {
+        if (round == HeartbeatResponse.NO_ROUND && isExcused(follower)) {
+            // The follower is back. Waiting for its next answer would cost a round of heartbeats.
+            follower.probeLost();
+        }
         follower.received(receivedIndex);
         follower.heartbeatAnswered(round);
         if (!follower.isReplicating()) {
@@ -236,6 +241,16 @@ final class Replication {
             }
         }
         return true;
+    }
+
+    /** Whether a follower that is not absent has yet to answer the latest round of heartbeats. */
+    boolean awaitsAnswerToHeartbeat() {
+        for (FollowerProgress follower : followers) {
+            if (!follower.isAbsent() && follower.answeredRound() < heartbeatRound) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Whether all followers have the whole log or are excused, and nothing is to be sent to them. */

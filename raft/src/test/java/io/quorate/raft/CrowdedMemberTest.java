@@ -20,6 +20,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.AppendAccepted;
+import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.Heartbeat;
 import io.quorate.raft.message.HeartbeatResponse;
 import io.quorate.raft.message.PreVoteRequest;
@@ -40,6 +41,13 @@ class CrowdedMemberTest {
         RaftCore leader = leader(config, 3, 1);
         leader.setCrowded(true);
         return leader;
+    }
+
+    private static RaftCore follower(NodeId self) {
+        RaftCore core =
+                new RaftCore(CONFIG, self, voters(3), recovered(new HardState(1, Optional.empty()), 1), new Prng(1));
+        core.setCrowded(true);
+        return core;
     }
 
     private static void commit(RaftCore leader, NodeId... followers) {
@@ -102,6 +110,51 @@ class CrowdedMemberTest {
             commit(leader);
             assertEquals(heartbeats, interval(leader, N2, N3));
         }
+    }
+
+    @Test
+    @DisplayName("sends every second heartbeat while a follower has not answered the last one")
+    void busyFollower() {
+        RaftCore leader = crowdedLeader(CONFIG);
+        commit(leader, N2, N3);
+        interval(leader);
+
+        for (int heartbeats : List.of(1, 0, 1)) {
+            assertEquals(heartbeats, interval(leader, N2));
+        }
+    }
+
+    @Test
+    @DisplayName("probes an absent follower as soon as it calls")
+    void callOfAbsentFollower() {
+        RaftCore leader = crowdedLeader(CONFIG);
+        commit(leader, N2);
+        interval(leader, N2);
+        assertEquals(List.of(N3), leader.absentFollowers());
+
+        leader.step(N3, new HeartbeatResponse(leader.term(), HeartbeatResponse.NO_ROUND));
+
+        assertEquals(1, sent(leader.drain().sendNow(), N3, AppendRequest.class).size());
+        assertEquals(List.of(), leader.absentFollowers());
+        assertFalse(leader.isQuiescent());
+    }
+
+    @Test
+    @DisplayName("calls a presumed leader once, and campaigns if that one stays silent for a timeout")
+    void callInsteadOfCampaign() {
+        RaftCore core = follower(N1);
+        core.callInsteadOfCampaign(N2);
+        while (!core.isAboutToCampaign()) {
+            core.tick();
+        }
+
+        tick(core, TIMEOUT);
+        assertEquals(
+                List.of(new Envelope(N2, new HeartbeatResponse(1, HeartbeatResponse.NO_ROUND))),
+                core.drain().sendNow());
+
+        tick(core, TIMEOUT);
+        assertEquals(RaftCore.Role.PRE_CANDIDATE, core.role());
     }
 
     @Test
@@ -178,9 +231,7 @@ class CrowdedMemberTest {
     }
 
     private static RaftCore.Role roleAfterCrossedPreVotes(NodeId self, NodeId rival) {
-        RaftCore core =
-                new RaftCore(CONFIG, self, voters(3), recovered(new HardState(1, Optional.empty()), 1), new Prng(1));
-        core.setCrowded(true);
+        RaftCore core = follower(self);
         tickUntilCampaign(core);
         core.step(rival, new PreVoteRequest(2, id(1, 1)));
         core.step(rival, new PreVoteResponse(2, true));

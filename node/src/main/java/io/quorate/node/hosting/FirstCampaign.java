@@ -25,7 +25,7 @@ final class FirstCampaign {
             return; // The timeout is a promise to the last leader.
         }
         if (isCrowded && context.locator().leaderOf(wanted.name()).isPresent()) {
-            // The leader is probably idle, and the pre-vote wakes it. Thousands of replicas need not count down first.
+            // The leader is probably idle, and a call wakes it. Thousands of replicas need not count down first.
             skip(core, 2 * timeoutTicks);
         } else if (isPreferred) {
             // After a restart of the whole cluster, this spreads the leaderships.

@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -126,6 +127,9 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** Whether this replica gets no ticks because it waits for its turn to campaign. */
     private boolean queued;
+
+    /** True on a crowded node, until the election timer first runs out. */
+    private boolean callsLeaderFirst = true;
 
     /** This many ticks may be put off, and then counted together. Each visit of the core misses the processor's caches. */
     private int deferrableTicks;
@@ -367,6 +371,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         restUntil(number - 1);
         lastTick = number;
         core.setCrowded(crowded);
+        callsLeaderFirst &= crowded;
         if (state == State.RUNNING) {
             run(this::countTicks);
         }
@@ -389,10 +394,19 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** A deferred tick never begins a campaign, because {@link TickedReplicas} has not admitted one. */
     private void countTicks() {
+        if (callsLeaderFirst && core.isAboutToCampaign()) {
+            callsLeaderFirst = false;
+            preferCallingTheLeader();
+        }
         tick();
         for (int i = 0; i < deferredTicks && !core.isAboutToCampaign(); i++) {
             tick();
         }
+    }
+
+    /** The group of a replica that has just started usually has a leader, which other nodes have announced by now. */
+    private void preferCallingTheLeader() {
+        context.locator().leaderOf(name).ifPresent(node -> membersOn(node).forEach(core::callInsteadOfCampaign));
     }
 
     private void tick() {
@@ -453,6 +467,14 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** Wakes the replica if it is idle. */
     void wake() {
         runInput(core::wake);
+    }
+
+    /** Wakes an idle leader if a follower that it misses could answer. Otherwise that follower's silence grows. */
+    void lookForAbsentFollowers(Predicate<NodeId> isUp) {
+        restUntil(turns.ticked().lastTick());
+        if (core.absentFollowers().stream().map(MemberId::node).anyMatch(isUp)) {
+            wake();
+        }
     }
 
     /** Tells the core that a node has been silent for this many ticks. */

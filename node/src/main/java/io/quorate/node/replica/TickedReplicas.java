@@ -114,7 +114,6 @@ public final class TickedReplicas {
         }
         all.clear();
         ticking = all;
-        lookForAbsentFollowers();
     }
 
     private void deliver(Replica replica, int replicas) {
@@ -135,8 +134,12 @@ public final class TickedReplicas {
         passesLeft = 2;
     }
 
-    /** A follower that returns usually wakes its leader with a campaign. An idle one or a learner does not. */
-    private void lookForAbsentFollowers() {
+    /**
+     * Call after each tick. A follower that returns usually wakes its leader itself. An idle one or a learner does not.
+     *
+     * @param isUp whether a node is in contact with this one
+     */
+    public void lookForAbsentFollowers(Predicate<NodeId> isUp) {
         for (int i = 0; i < CHECKS_PER_TICK && passesLeft > 0; i++) {
             Map.Entry<Long, Replica> next = idle.higherEntry(checkedGroup);
             if (next == null) {
@@ -146,7 +149,8 @@ public final class TickedReplicas {
             }
             checkedGroup = next.getKey();
             if (next.getValue().core().missesFollowers()) {
-                next.getValue().wake();
+                expectAbsentFollowers();
+                next.getValue().lookForAbsentFollowers(isUp);
             }
         }
     }

@@ -13,6 +13,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.group.ReplicaObserver;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
+import io.quorate.raft.message.Message;
 import io.quorate.raft.message.PreVoteRequest;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -109,6 +110,46 @@ class CrowdedNodesTest {
         assertTrue(leaders()
                 .flatMap(group -> group.followers().stream())
                 .allMatch(follower -> follower.lagEntries() == 0 && follower.silentMillis() < 400));
+    }
+
+    @Test
+    @DisplayName("send nothing for their partitions while a node stays down")
+    void restWithoutANode() {
+        cluster.node(3).crash();
+        cluster.run(3_000);
+
+        List<Message> sent = messagesOfPartitions();
+        cluster.run(10_000);
+
+        assertEquals(List.of(), sent);
+    }
+
+    @Test
+    @DisplayName("take a restarted node back without any campaign")
+    void restartWithoutCampaigns() {
+        cluster.run(30_000);
+        cluster.node(3).crash();
+        cluster.run(3_000);
+        List<Message> sent = messagesOfPartitions();
+        cluster.node(3).start();
+        cluster.run(2_000);
+
+        assertEquals(
+                List.of(),
+                sent.stream().filter(PreVoteRequest.class::isInstance).toList());
+        assertTrue(cluster.node(3).api().view().localGroups().stream()
+                .allMatch(group -> group.commitIndex() > 0 && group.commitIndex() == group.lastIndex()));
+    }
+
+    /** Collects the Raft messages of all partitions from now on. */
+    private List<Message> messagesOfPartitions() {
+        List<Message> messages = new ArrayList<>();
+        cluster.network().tap((from, message) -> {
+            if (message instanceof PeerMessage.ForGroup sent && sent.groupId() > 0) {
+                messages.add(sent.message());
+            }
+        });
+        return messages;
     }
 
     @Test

@@ -5,7 +5,8 @@ import io.quorate.raft.log.NodeId;
 import java.util.OptionalLong;
 
 /**
- * Answer to a heartbeat. With round 0 it answers none: a quiescent follower tells its leader that it counts time again.
+ * Answer to a heartbeat. With round 0 it answers none: a follower that was quiescent or has just started tells its
+ * leader that it counts time again.
  *
  * @param term          the follower's term. If it is newer than the leader's, the leader steps down
  * @param round         the round that is answered; 0: none
@@ -16,6 +17,7 @@ import java.util.OptionalLong;
  */
 public record HeartbeatResponse(long term, long round, boolean quiescent, OptionalLong receivedIndex)
         implements Message {
+    public static final long NO_ROUND = 0;
     /** From a follower whose whole log is durable. */
     public HeartbeatResponse(long term, long round, boolean quiescent) {
         this(term, round, quiescent, OptionalLong.of(0));
