@@ -96,8 +96,9 @@ final class Follower implements MemberRole {
         }
     }
 
-    void postponeCampaign() {
+    void postponeCampaign(int extraTicks) {
         timer.restart();
+        timer.extend(extraTicks);
     }
 
     void callInsteadOfCampaign(NodeId presumed) {

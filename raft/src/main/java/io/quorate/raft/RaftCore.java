@@ -152,20 +152,20 @@ public final class RaftCore {
         core.setCrowded(crowded);
     }
 
-    /** Gives a follower a whole election timeout from now on, so that another member of a new group campaigns first. */
-    public void postponeCampaign() {
+    /** Gives a follower a whole election timeout and these ticks, so that another member of a new group campaigns first. */
+    public void postponeCampaign(int extraTicks) {
         if (core.role() instanceof Follower follower) {
-            follower.postponeCampaign();
+            follower.postponeCampaign(extraTicks);
         }
     }
 
     /**
      * Tells a follower without a leader that this member probably leads. When its time is up, the follower calls that
      * member and waits another election timeout. A call wakes a quiescent leader, as a pre-vote does, but no other
-     * member.
+     * member. A member without a term cannot call, since only the answer to a pre-vote may name term 0.
      */
     public void callInsteadOfCampaign(NodeId presumedLeader) {
-        if (core.role() instanceof Follower follower && core.isPeer(presumedLeader)) {
+        if (core.role() instanceof Follower follower && core.isPeer(presumedLeader) && core.term() > 0) {
             follower.callInsteadOfCampaign(presumedLeader);
         }
     }

@@ -158,6 +158,17 @@ class CrowdedMemberTest {
     }
 
     @Test
+    @DisplayName("campaigns instead of calling while it has no term")
+    void noCallWithoutTerm() {
+        RaftCore core = new RaftCore(CONFIG, N1, voters(3), recovered(new HardState(0, Optional.empty())), new Prng(1));
+        core.callInsteadOfCampaign(N2);
+
+        tickUntilCampaign(core);
+
+        assertEquals(List.of(), sent(core.drain().sendNow(), N2, HeartbeatResponse.class));
+    }
+
+    @Test
     @DisplayName("keeps its heartbeats if they renew a lease")
     void leases() {
         RaftCore leader = crowdedLeader(CONFIG.withLeases(TIMEOUT / 2));

@@ -18,6 +18,11 @@ public interface LeaderLocator {
     /** A NO_QUORUM refusal that names the missing nodes; empty if enough voters are reachable to commit. */
     Optional<Refusal> noQuorum(GroupName group, Membership voters);
 
+    /** Whether the node is known to be up and trusted. */
+    default boolean takesPart(NodeId node) {
+        return false;
+    }
+
     /** The group's leader, as far as this node has heard. The local replica need not know it as a member. */
     Optional<NodeId> leaderOf(GroupName group);
 

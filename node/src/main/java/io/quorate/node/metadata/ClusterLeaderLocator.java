@@ -106,6 +106,11 @@ public final class ClusterLeaderLocator implements LeaderLocator {
     }
 
     @Override
+    public boolean takesPart(NodeId node) {
+        return peers.takesPart(node);
+    }
+
+    @Override
     public Optional<NodeId> leaderOf(GroupName group) {
         return leaders.of(group.groupId()).leader();
     }

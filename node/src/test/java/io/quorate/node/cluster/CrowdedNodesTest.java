@@ -207,12 +207,45 @@ class CrowdedNodesTest {
         // Long enough to move every misplaced leader of both topics, which would raise its generation.
         cluster.run(60_000);
 
-        assertEquals(
-                Collections.nCopies(12, 1L),
-                cluster.node(1).api().view().localGroups().stream()
-                        .filter(group -> group.topic().equals("payments"))
-                        .map(ClusterView.GroupView::generation)
-                        .toList());
+        assertEquals(Collections.nCopies(12, 1L), generationsOf("payments"));
+    }
+
+    @Test
+    @DisplayName("wait for a preferred leader whose node is a few timeouts behind")
+    void latePreferredLeader() {
+        int late = cluster.metadataLeader().id().value() % 3 + 1;
+        NodeId slow = cluster.node(late).id();
+        cluster.network()
+                .speak((from, to, message) ->
+                        to.equals(slow) && message instanceof PeerMessage.ForGroup sent && sent.groupId() == 0
+                                ? new PeerMessage.ForGroup(Long.MAX_VALUE, sent.message())
+                                : message);
+        cluster.create("payments", 3, 3, 0).value();
+        cluster.run(2_000);
+
+        cluster.network().speak((from, to, message) -> message);
+        cluster.run(60_000);
+
+        assertEquals(List.of(1L, 1L, 1L), generationsOf("payments"));
+    }
+
+    @Test
+    @DisplayName("do not wait for a preferred leader whose node is down")
+    void deadPreferredLeader() {
+        cluster.node(3).crash();
+        cluster.run(3_000);
+        cluster.create("payments", 3, 3, 0).value();
+
+        cluster.run(1_000);
+
+        assertEquals(List.of(1L, 1L, 1L), generationsOf("payments"));
+    }
+
+    private List<Long> generationsOf(String topic) {
+        return cluster.node(1).api().view().localGroups().stream()
+                .filter(group -> group.topic().equals(topic))
+                .map(ClusterView.GroupView::generation)
+                .toList();
     }
 
     @Test
