@@ -210,7 +210,10 @@ final class AdmittedNode {
                 disk::isStalled,
                 time::reading);
         liveness = new PeerLiveness(
-                contacts.others(), settings.raft().electionTimeoutTicks(), gossip::tellAlive, ticked::silent);
+                contacts.others(),
+                settings.raft().electionTimeoutTicks(),
+                () -> gossip.tellAlive(registry().features()),
+                ticked::silent);
         ClusterLeaderLocator locator = new ClusterLeaderLocator(
                 self,
                 peers,

@@ -413,7 +413,9 @@ final class StartedNode implements Transport.Receiver {
             if (trusting != null) {
                 trusting.onContact(from);
             }
-            boolean isForReplica = !(message instanceof PeerMessage.Status || message instanceof PeerMessage.Standing);
+            boolean isForReplica = !(message instanceof PeerMessage.Status
+                    || message instanceof PeerMessage.Standing
+                    || message instanceof PeerMessage.SignOfLife);
             if (isForReplica && (trusting == null || !trusting.deliver(from, message))) {
                 droppedMessages++;
             }

@@ -23,6 +23,9 @@ public enum Feature {
 
     /** Each node flushes through one journal. Older releases cannot open its data directory then. */
     JOURNAL(1),
+    /** A node with idle groups shows that it is up without sending its status. */
+    SIGNS_OF_LIFE(1),
+
     /** The registry has users, tokens, rights, quotas and the audit log. */
     SECURITY(1);
 

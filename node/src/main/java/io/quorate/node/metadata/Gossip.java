@@ -2,6 +2,7 @@
 package io.quorate.node.metadata;
 
 import io.quorate.node.feature.Feature;
+import io.quorate.node.feature.Features;
 import io.quorate.node.seam.ClockReading;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.PeerMessage;
@@ -157,15 +158,26 @@ public final class Gossip {
         if (leads.size() <= SHORT_LIST || repeats <= REPEATS_AFTER_CHANGE || repeats % UNCHANGED_EVERY == 0) {
             tellAll();
         } else {
-            tellAlive();
+            tellNothingNew();
         }
     }
 
-    /** Sends all peers a keep-alive: a status without leaderships. */
-    public void tellAlive() {
-        PeerMessage.Status nothingNew = status(new TreeMap<>(), false);
+    /** Sends all peers a keep-alive. Only a cluster that may have older releases needs a whole status for that. */
+    public void tellAlive(Features features) {
+        if (features.isOn(Feature.SIGNS_OF_LIFE)) {
+            tellPeers(new PeerMessage.SignOfLife());
+        } else {
+            tellNothingNew();
+        }
+    }
+
+    private void tellNothingNew() {
+        tellPeers(status(new TreeMap<>(), false));
+    }
+
+    private void tellPeers(PeerMessage message) {
         for (NodeId peer : peers.get()) {
-            transport.send(peer, nothingNew);
+            transport.send(peer, message);
         }
     }
 
@@ -175,10 +187,7 @@ public final class Gossip {
     }
 
     public void tellAll() {
-        PeerMessage.Status complete = status(leads, true);
-        for (NodeId peer : peers.get()) {
-            transport.send(peer, complete);
-        }
+        tellPeers(status(leads, true));
     }
 
     private void tellNews() {
@@ -187,9 +196,7 @@ public final class Gossip {
         }
         PeerMessage.Status partial = status(news, false);
         news.clear();
-        for (NodeId peer : peers.get()) {
-            transport.send(peer, partial);
-        }
+        tellPeers(partial);
     }
 
     private PeerMessage.Status status(SortedMap<Long, Long> generationsByGroup, boolean complete) {

@@ -117,6 +117,9 @@ final class InboundPeerStream implements StreamObserver<PeerFrame> {
         if (frame.hasStanding()) {
             deliver(from, reader.read(from.peer(), frame.getStanding()));
         }
+        if (frame.getSignOfLife()) {
+            deliver(from, Optional.of(new PeerMessage.SignOfLife()));
+        }
         for (GroupMessage message : frame.getMessagesList()) {
             deliver(from, reader.read(from.peer(), message));
         }

@@ -65,6 +65,7 @@ final class PeerLink {
     private List<PeerMessage.Repair> queuedRepairBulk = new ArrayList<>();
     private PeerMessage.@Nullable Status queuedStatus;
     private PeerMessage.@Nullable Standing queuedStanding;
+    private boolean isSignOfLifeQueued;
     private boolean open;
     private boolean cut;
     private boolean connected;
@@ -273,6 +274,8 @@ final class PeerLink {
             (RepairCodec.isBulk(repair) ? queuedRepairBulk : queuedRepairControl).add(repair);
         } else if (message instanceof PeerMessage.Standing standing) {
             queuedStanding = standing;
+        } else if (message instanceof PeerMessage.SignOfLife) {
+            isSignOfLifeQueued = true;
         } else if (message instanceof PeerMessage.Exchange exchange) {
             queuedExchanges.add(exchange);
         } else {
@@ -285,9 +288,12 @@ final class PeerLink {
     void flush() {
         if (queuedStatus != null
                 || queuedStanding != null
+                || isSignOfLifeQueued
                 || !queuedControl.isEmpty()
                 || !queuedRepairControl.isEmpty()) {
             FrameWriter writer = new FrameWriter(control);
+            writer.frame.setSignOfLife(isSignOfLifeQueued);
+            isSignOfLifeQueued = false;
             if (queuedStatus != null) {
                 writer.frame.setStatus(PeerCodec.encode(queuedStatus));
             }
@@ -409,7 +415,7 @@ final class PeerLink {
         }
 
         private void send() {
-            if (frame.getMessagesCount() == 0 && !frame.hasStatus() && !frame.hasStanding()) {
+            if (frame.getMessagesCount() == 0 && !frame.hasStatus() && !frame.hasStanding() && !frame.getSignOfLife()) {
                 return;
             }
             if (lane.hasRoom()) {

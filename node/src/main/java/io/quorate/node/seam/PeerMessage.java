@@ -29,6 +29,9 @@ public sealed interface PeerMessage {
         }
     }
 
+    /** Shows that the sender is up, for the idle groups that rely on it. */
+    record SignOfLife() implements PeerMessage {}
+
     /**
      * A node's report about itself. It is sent on connection, after a change, and every second.
      *

@@ -24,7 +24,10 @@ class FeatureLevelTest {
     private final Set<Integer> old = new TreeSet<>();
 
     private VirtualCluster cluster(int size) {
-        VirtualCluster cluster = new VirtualCluster(size);
+        return withOldNodes(new VirtualCluster(size));
+    }
+
+    private VirtualCluster withOldNodes(VirtualCluster cluster) {
         cluster.network()
                 .speak((from, to, message) -> message instanceof PeerMessage.Status status && old.contains(from.value())
                         ? asTheFirstRelease(status)
@@ -91,6 +94,27 @@ class FeatureLevelTest {
         last.start();
         awaitLatest(cluster);
         assertEquals(OptionalInt.of(LATEST), knownTo(cluster, last));
+    }
+
+    @Test
+    @DisplayName("must have risen before idle nodes send signs of life that an older release would not hear")
+    void signsOfLife() {
+        old.add(3);
+        VirtualCluster cluster = withOldNodes(new VirtualCluster(3, VirtualCluster.RAFT.quiescingAfter(10)));
+        Set<Integer> senders = new TreeSet<>();
+        cluster.network().tap((from, message) -> {
+            if (message instanceof PeerMessage.SignOfLife) {
+                senders.add(from.value());
+            }
+        });
+        start(cluster).topic("orders");
+
+        cluster.run(5_000);
+        assertEquals(Set.of(), senders);
+
+        old.clear();
+        cluster.run(5_000);
+        assertEquals(Set.of(1, 2, 3), senders);
     }
 
     private static VirtualNode follower(VirtualCluster cluster) {

@@ -311,6 +311,17 @@ class GrpcTransportTest {
     }
 
     @Test
+    @DisplayName("carries a sign of life in a frame of its own")
+    void signOfLife() throws IOException {
+        Node[] pair = connectedPair();
+
+        pair[0].send(N2, List.of(new PeerMessage.SignOfLife()));
+
+        Await.until("the sign of life", () -> !pair[1].messages.isEmpty());
+        assertEquals(List.of(new PeerMessage.SignOfLife()), pair[1].messages);
+    }
+
+    @Test
     @DisplayName("splits an append that exceeds a frame into consecutive appends")
     void largeAppend() throws IOException {
         Node[] pair = connectedPair();

@@ -26,6 +26,8 @@ final class PeerWire {
             frame.setStanding(PeerCodec.encode(standing));
         } else if (message instanceof PeerMessage.Exchange exchange) {
             frame.addMessages(QuestionCodec.encode(exchange));
+        } else if (message instanceof PeerMessage.SignOfLife) {
+            frame.setSignOfLife(true);
         }
         return frame.build().toByteArray();
     }
@@ -39,6 +41,9 @@ final class PeerWire {
             }
             if (frame.hasStanding()) {
                 return PeerCodec.decode(frame.getStanding());
+            }
+            if (frame.getSignOfLife()) {
+                return new PeerMessage.SignOfLife();
             }
             GroupMessage message = frame.getMessages(0);
             if (QuestionCodec.isExchange(message)) {
