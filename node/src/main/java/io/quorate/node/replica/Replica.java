@@ -37,7 +37,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -55,9 +54,9 @@ import java.util.function.Supplier;
  * <p>A snapshot of the leader replaces the log in three steps: other tasks on the log end, the log is replaced, and the
  * state machine is restored. No entry is read or applied meanwhile.
  *
- * <p>This class keeps the replica's state and the order of its steps. {@link Applier}, {@link PeerOutbox},
- * {@link PersistQueue}, {@link LogFeed}, {@link LeadershipNotifier} and {@link RepairDesk} do the work. An exception in
- * a step fails this replica, but neither the node nor another group: see {@link #run}.
+ * <p>This class keeps the replica's state and the order of its steps. {@link ReplicaTicks}, {@link Applier},
+ * {@link PeerOutbox}, {@link PersistQueue}, {@link LogFeed}, {@link LeadershipNotifier} and {@link RepairDesk} do the
+ * work. An exception in a step fails this replica, but neither the node nor another group: see {@link #run}.
  */
 public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** How long a read waits for its index to be applied, in election timeouts. */
@@ -92,13 +91,14 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     private final GuardedLoop loop;
     private final TurnScheduler turns;
     private final RaftConfig config;
-    private final boolean isRegistry;
+
     private int tenure;
     private final GroupName name;
     private final LogStore store;
     private final Function<GroupLog, RaftCore> cores;
     private final StateMachine machine;
     private final ReplicaListener listener;
+    private final ReplicaTicks ticks;
     private final LogAccess access;
     private final SnapshotTaker snapshots;
     private final LogFeed feed;
@@ -122,22 +122,6 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     private String failure = "";
     /** Whether the {@link TurnScheduler} will drain this replica. */
     private boolean dirty;
-    /** Whether this replica gets ticks from {@link TickedReplicas}. */
-    private boolean ticked;
-
-    /** Whether this replica gets no ticks because it waits for its turn to campaign. */
-    private boolean queued;
-
-    /** True on a crowded node, until the election timer first runs out. */
-    private boolean callsLeaderFirst = true;
-
-    /** This many ticks may be put off, and then counted together. Each visit of the core misses the processor's caches. */
-    private int deferrableTicks;
-
-    private int deferredTicks;
-
-    /** The last tick that the core has counted, or knows to be left out. */
-    private long lastTick;
     /** The tail is kept for readers before this tick. */
     private long readUntilTick;
 
@@ -158,7 +142,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         this.loop = context.loop();
         this.turns = context.turns();
         this.config = context.raft();
-        this.isRegistry = name.groupId() == GroupName.METADATA.groupId();
+        this.ticks = new ReplicaTicks(this, turns.ticked(), config, name.groupId() == GroupName.METADATA.groupId());
         this.name = name;
         this.store = recovered.store();
         this.cores = cores;
@@ -220,7 +204,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     private void tellOpened() {
         context.observer().onOpened(name.groupId(), core.self(), core.membership());
         context.observer().onRestored(name.groupId(), applier.applied());
-        startTicking();
+        ticks.start();
     }
 
     public GroupName name() {
@@ -252,7 +236,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
                 if (core.hasOutputs()) {
                     markDirty();
                 } else {
-                    tickIfNeeded();
+                    ticks.resumeIfNeeded();
                 }
             });
         }
@@ -339,7 +323,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         return notifier.ledTerm() != 0 && leads(notifier.ledTerm()) && appliedIndex() >= core.leadershipStartIndex();
     }
 
-    private List<NodeId> membersOn(NodeId node) {
+    List<NodeId> membersOn(NodeId node) {
         return core.membership().others(core.self()).stream()
                 .filter(member -> MemberId.node(member).equals(node))
                 .toList();
@@ -359,108 +343,13 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     // ---- inputs
 
-    /**
-     * Counts a tick. Returns true if the replica needs the next one too.
-     *
-     * @param number rises with each tick. A tick that was counted twice would break the leases of leaders
-     */
-    boolean tick(long number, boolean crowded) {
-        if (number <= lastTick) {
-            throw new IllegalStateException(name + ": got tick " + number + " after tick " + lastTick);
-        }
-        restUntil(number - 1);
-        lastTick = number;
-        core.setCrowded(crowded);
-        callsLeaderFirst &= crowded;
-        if (state == State.RUNNING) {
-            run(this::countTicks);
-        }
-        deferredTicks = 0;
-        boolean steady = crowded && core.leader().isPresent() && !core.isAboutToCampaign();
-        deferrableTicks = steady && config.hasTimeToSpare() ? config.heartbeatTicks() - 1 : 0;
-        ticked &= state == State.RUNNING;
-        return ticked;
-    }
-
-    /** Puts this tick off, if that is allowed. Returns whether it was. */
-    boolean defersTick(long number) {
-        if (deferredTicks >= deferrableTicks || number != lastTick + 1) {
-            return false;
-        }
-        lastTick = number;
-        deferredTicks++;
-        return true;
-    }
-
-    /** A deferred tick never begins a campaign, because {@link TickedReplicas} has not admitted one. */
-    private void countTicks() {
-        if (callsLeaderFirst && core.isAboutToCampaign()) {
-            callsLeaderFirst = false;
-            preferCallingTheLeader();
-        }
-        tick();
-        for (int i = 0; i < deferredTicks && !core.isAboutToCampaign(); i++) {
-            tick();
-        }
-    }
-
-    /** The group of a replica that has just started usually has a leader, which other nodes have announced by now. */
-    private void preferCallingTheLeader() {
-        context.locator().leaderOf(name).ifPresent(node -> membersOn(node).forEach(core::callInsteadOfCampaign));
-    }
-
-    private void tick() {
+    /** Lets one tick pass; see {@link ReplicaTicks}. */
+    void tick() {
         fitness.tick();
         core.tick();
         boolean readsAreLate = reads.tick();
-        ticked = !core.isQuiescent();
         if (core.hasOutputs() || readsAreLate) {
             markDirty();
-        }
-    }
-
-    private void restUntil(long tick) {
-        if (tick > lastTick) {
-            core.rested((int) Math.min(Integer.MAX_VALUE, tick - lastTick));
-            lastTick = tick;
-        }
-    }
-
-    /** Whether the next tick begins a campaign that may be put off. All groups need the registry, so it never waits. */
-    boolean wantsToCampaign() {
-        return state == State.RUNNING && core.isAboutToCampaign() && !isRegistry();
-    }
-
-    boolean isTicked() {
-        return ticked;
-    }
-
-    boolean isRegistry() {
-        return isRegistry;
-    }
-
-    int crowdLimit() {
-        return config.crowdLimit();
-    }
-
-    /** Notes that this replica waits for its turn to campaign, or that the turn has come. */
-    void setQueued(boolean queued) {
-        this.queued = queued;
-        ticked = !queued;
-    }
-
-    private void tickIfNeeded() {
-        if (!ticked && state == State.RUNNING && (queued ? !core.isAboutToCampaign() : !core.isQuiescent())) {
-            startTicking();
-        }
-    }
-
-    /** A replica that was quarantined and repaired between two ticks still gets ticks, and must not be added twice. */
-    private void startTicking() {
-        if (!ticked) {
-            ticked = true;
-            queued = false;
-            turns.ticked().add(this);
         }
     }
 
@@ -469,21 +358,12 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         runInput(core::wake);
     }
 
-    /** Wakes an idle leader if a follower that it misses could answer. Otherwise that follower's silence grows. */
-    void lookForAbsentFollowers(Predicate<NodeId> isUp) {
-        restUntil(turns.ticked().lastTick());
-        if (core.absentFollowers().stream().map(MemberId::node).anyMatch(isUp)) {
-            wake();
-        }
-    }
-
     /** Tells the core that a node has been silent for this many ticks. */
-    void silent(NodeId node, int ticks) {
-        restUntil(turns.ticked().lastTick());
-        deferrableTicks = 0;
+    void silent(NodeId node, int silentTicks) {
+        ticks.onPeerLost();
         if (state == State.RUNNING) {
             run(() -> {
-                membersOn(node).forEach(member -> core.silent(member, ticks));
+                membersOn(node).forEach(member -> core.silent(member, silentTicks));
                 if (core.hasOutputs()) {
                     markDirty();
                 }
@@ -503,8 +383,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** The connection to a node broke. */
     public void disconnected(NodeId node) {
-        restUntil(turns.ticked().lastTick());
-        deferrableTicks = 0;
+        ticks.onPeerLost();
         turns.ticked().expectAbsentFollowers();
         runInput(() -> membersOn(node).forEach(core::disconnected));
     }
@@ -560,7 +439,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     public void stop(Runnable onClosed) {
         state = State.STOPPED;
         tail.clear();
-        turns.ticked().remove(this);
+        ticks.stop();
         persists.discard();
         snapshots.discard();
         reads.abandon();
@@ -577,7 +456,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** Schedules a drain after an input. If the input woke the replica, it gets ticks again. */
     void markDirty() {
-        tickIfNeeded();
+        ticks.resumeIfNeeded();
         if (!dirty) {
             dirty = true;
             turns.add(this);
@@ -875,7 +754,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     private void fail(Throwable fault, String why) {
         state = State.FAILED;
-        turns.ticked().remove(this);
+        ticks.stop();
         failure = why;
         persists.discard();
         context.observer().onFailed(name.groupId(), fault);

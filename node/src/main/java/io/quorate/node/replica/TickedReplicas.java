@@ -32,10 +32,10 @@ public final class TickedReplicas {
     private static final int CHECKS_PER_TICK = 16;
 
     /** The replicas that wait for their turn to campaign. */
-    private final Set<Replica> queued = new LinkedHashSet<>();
+    private final Set<ReplicaTicks> queued = new LinkedHashSet<>();
 
     /** The replicas that {@link #visitActive} will visit. */
-    private final Set<Replica> active = new LinkedHashSet<>();
+    private final Set<ReplicaTicks> active = new LinkedHashSet<>();
 
     /** The group that was last checked for absent followers. */
     private long checkedGroup = -1;
@@ -43,11 +43,11 @@ public final class TickedReplicas {
     /** How many passes over the idle replicas are left. None is needed while no follower is absent. */
     private int passesLeft;
 
-    private List<Replica> awake = new ArrayList<>();
+    private List<ReplicaTicks> awake = new ArrayList<>();
     /** An empty list that is swapped with {@link #awake} in each tick, to avoid an allocation. */
-    private List<Replica> ticking = new ArrayList<>();
+    private List<ReplicaTicks> ticking = new ArrayList<>();
 
-    private final TreeMap<Long, Replica> idle = new TreeMap<>();
+    private final TreeMap<Long, ReplicaTicks> idle = new TreeMap<>();
 
     private final Clock clock;
     private long nextTickNanos;
@@ -70,60 +70,60 @@ public final class TickedReplicas {
 
     /** Tells the replicas that ticks were skipped. */
     public void timeLost() {
-        awake.forEach(replica -> replica.core().timeLost());
+        awake.forEach(member -> member.replica().core().timeLost());
     }
 
     /** Delivers ticks to the replica from the next one on. */
-    void add(Replica replica) {
-        idle.remove(replica.name().groupId());
-        queued.remove(replica);
-        awake.add(replica);
-        active.add(replica);
+    void add(ReplicaTicks member) {
+        idle.remove(member.groupId());
+        queued.remove(member);
+        awake.add(member);
+        active.add(member);
     }
 
     /** Forgets a replica that has failed or stopped. If it is awake, it drops out at the next tick. */
-    void remove(Replica replica) {
-        idle.remove(replica.name().groupId(), replica);
-        queued.remove(replica);
+    void remove(ReplicaTicks member) {
+        idle.remove(member.groupId(), member);
+        queued.remove(member);
     }
 
     /** Delivers one tick to each replica that is awake. */
     public void tick() {
         int replicas = awake.size() + idle.size() + queued.size();
-        List<Replica> all = awake;
+        List<ReplicaTicks> all = awake;
         awake = ticking;
         ticks++;
         int campaigns = 0;
         while (!queued.isEmpty() && campaigns < queued.iterator().next().crowdLimit()) {
-            Replica next = queued.iterator().next();
+            ReplicaTicks next = queued.iterator().next();
             queued.remove(next);
             next.setQueued(false);
             active.add(next);
             deliver(next, replicas);
             campaigns++;
         }
-        for (Replica replica : all) {
-            if (replica.defersTick(ticks)) {
-                awake.add(replica);
-            } else if (replica.wantsToCampaign() && ++campaigns > replica.crowdLimit()) {
-                replica.setQueued(true);
-                queued.add(replica);
+        for (ReplicaTicks member : all) {
+            if (member.defers(ticks)) {
+                awake.add(member);
+            } else if (member.wantsToCampaign() && ++campaigns > member.crowdLimit()) {
+                member.setQueued(true);
+                queued.add(member);
             } else {
-                deliver(replica, replicas);
+                deliver(member, replicas);
             }
         }
         all.clear();
         ticking = all;
     }
 
-    private void deliver(Replica replica, int replicas) {
+    private void deliver(ReplicaTicks member, int replicas) {
         // The registry keeps its heartbeats, which tell the other nodes soonest that a change is committed.
-        boolean crowded = replicas > replica.crowdLimit() && !replica.isRegistry();
-        if (replica.tick(ticks, crowded)) {
-            awake.add(replica);
-        } else if (replica.isRunning()) {
-            idle.put(replica.name().groupId(), replica);
-            if (replica.core().missesFollowers()) {
+        boolean crowded = replicas > member.crowdLimit() && !member.isRegistry();
+        if (member.count(ticks, crowded)) {
+            awake.add(member);
+        } else if (member.replica().isRunning()) {
+            idle.put(member.groupId(), member);
+            if (member.replica().core().missesFollowers()) {
                 expectAbsentFollowers();
             }
         }
@@ -141,14 +141,14 @@ public final class TickedReplicas {
      */
     public void lookForAbsentFollowers(Predicate<NodeId> isUp) {
         for (int i = 0; i < CHECKS_PER_TICK && passesLeft > 0; i++) {
-            Map.Entry<Long, Replica> next = idle.higherEntry(checkedGroup);
+            Map.Entry<Long, ReplicaTicks> next = idle.higherEntry(checkedGroup);
             if (next == null) {
                 checkedGroup = -1;
                 passesLeft--;
                 return;
             }
             checkedGroup = next.getKey();
-            if (next.getValue().core().missesFollowers()) {
+            if (next.getValue().replica().core().missesFollowers()) {
                 expectAbsentFollowers();
                 next.getValue().lookForAbsentFollowers(isUp);
             }
@@ -161,7 +161,8 @@ public final class TickedReplicas {
      * @param visitor returns true to see the replica next time even if it is idle
      */
     public void visitActive(Predicate<Replica> visitor) {
-        active.removeIf(replica -> !(replica.isRunning() && visitor.test(replica)) && !replica.isTicked());
+        active.removeIf(
+                member -> !(member.replica().isRunning() && visitor.test(member.replica())) && !member.isTicked());
     }
 
     /** The number of the latest tick. */
@@ -176,17 +177,17 @@ public final class TickedReplicas {
 
     /** Wakes all idle replicas. */
     public void wakeAll() {
-        List.copyOf(idle.values()).forEach(Replica::wake);
+        List.copyOf(idle.values()).forEach(member -> member.replica().wake());
     }
 
     /** Tells all replicas that a node has been silent for this many ticks. */
     public void silent(NodeId node, int ticks) {
         expectAbsentFollowers();
-        for (Replica replica : awake) {
-            replica.silent(node, ticks);
+        for (ReplicaTicks member : awake) {
+            member.replica().silent(node, ticks);
         }
-        List.copyOf(idle.values()).forEach(replica -> replica.silent(node, ticks));
-        List.copyOf(queued).forEach(replica -> replica.silent(node, ticks));
+        List.copyOf(idle.values()).forEach(member -> member.replica().silent(node, ticks));
+        List.copyOf(queued).forEach(member -> member.replica().silent(node, ticks));
     }
 
     /**
@@ -194,15 +195,15 @@ public final class TickedReplicas {
      * other group or generation, so that they look for a leader.
      */
     public void leadsNothingBut(NodeId node, SortedMap<Long, Long> generationsByGroup) {
-        List<Replica> outdated = new ArrayList<>();
-        idle.forEach((groupId, replica) -> {
-            RaftCore core = replica.core();
+        List<ReplicaTicks> outdated = new ArrayList<>();
+        idle.forEach((groupId, member) -> {
+            RaftCore core = member.replica().core();
             boolean follows = core.leader().isPresent()
                     && MemberId.node(core.leader().get()).equals(node);
             if (follows && generationsByGroup.getOrDefault(groupId, 0L) != core.term()) {
-                outdated.add(replica);
+                outdated.add(member);
             }
         });
-        outdated.forEach(Replica::wake);
+        outdated.forEach(member -> member.replica().wake());
     }
 }
