@@ -11,7 +11,7 @@ import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.disk.DiskWatch;
-import io.quorate.node.replica.ReadTurns;
+import io.quorate.node.disk.ReadTurns;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.EntryType;

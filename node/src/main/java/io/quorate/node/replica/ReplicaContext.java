@@ -2,6 +2,7 @@
 package io.quorate.node.replica;
 
 import io.quorate.node.disk.DiskWatch;
+import io.quorate.node.disk.ReadTurns;
 import io.quorate.node.feature.Features;
 import io.quorate.node.group.LeaderLocator;
 import io.quorate.node.group.ReplicaObserver;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.replica;
+package io.quorate.node.disk;
 
 import io.quorate.node.api.ReadSession;
 import java.util.LinkedHashSet;
