@@ -163,8 +163,11 @@ class CrowdedMemberTest {
         RaftCore core = new RaftCore(CONFIG, N1, voters(3), recovered(new HardState(0, Optional.empty())), new Prng(1));
         core.callInsteadOfCampaign(N2);
 
-        tickUntilCampaign(core);
+        while (!core.hasOutputs()) {
+            core.tick();
+        }
 
+        assertEquals(RaftCore.Role.PRE_CANDIDATE, core.role());
         assertEquals(List.of(), sent(core.drain().sendNow(), N2, HeartbeatResponse.class));
     }
 
