@@ -119,7 +119,7 @@ abstract sealed class Campaign implements MemberRole permits PreCandidate, Candi
     // ------------------------------------------------------------------------------------------------- quiescence
 
     @Override
-    public final void onDisconnected(NodeId peer) {
+    public final void onDisconnected(NodeId peer, long group) {
         // Nothing to do: a peer that does not answer does not vote.
     }
 

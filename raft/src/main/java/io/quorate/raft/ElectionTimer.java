@@ -9,7 +9,8 @@ package io.quorate.raft;
  *   drawn from                  when
  *   [T, 2T)                     normally; T is the minimum election timeout
  *   [2, 8]                      early: the group is new, so no leader can be disturbed
- *   [1, 2 × heartbeat]          early: the connection to the leader broke
+ *   1                           early: the connection to the leader broke, and this member goes first
+ *   [2, 2 × heartbeat]          early: the same, and another member goes first
  *   heartbeat × [1, 1 + 2n)     early campaign n is under way; at most T
  *   1                           the member is the only voter
  * </pre>
@@ -59,9 +60,15 @@ final class ElectionTimer {
         early = false;
     }
 
-    /** The leader is probably gone: the time that remains becomes short, if it is not already. */
+    /** The leader is probably gone, and this member is the first to campaign. */
+    void expireNext() {
+        remainingTicks = 1;
+        early = true;
+    }
+
+    /** The leader is probably gone, and another member campaigns first. The time becomes short, if it is not already. */
     void expireSoon() {
-        remainingTicks = Math.min(remainingTicks, 1 + prng.nextInt(2 * config.heartbeatTicks()));
+        remainingTicks = Math.min(remainingTicks, 2 + prng.nextInt(2 * config.heartbeatTicks() - 1));
         early = true;
     }
 

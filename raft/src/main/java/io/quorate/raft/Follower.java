@@ -41,6 +41,8 @@ final class Follower implements MemberRole {
     private int ticksSinceLeader;
     /** The connection to the leader broke, and nothing has been heard of it since. */
     private boolean leaderDisconnected;
+    /** Above 0 for one heartbeat interval after this member has refused a pre-vote. */
+    private int refusalTicksLeft;
     /** Up to here the log equals the leader's; see {@link #verifiedIndex()} for the commit index. */
     private long verifiedIndex;
     /** Whether the leader is to be told, at the end of the turn, up to where this log equals its own. */
@@ -79,6 +81,7 @@ final class Follower implements MemberRole {
     @Override
     public void onTick() {
         ticksSinceLeader++;
+        refusalTicksLeft = Math.max(0, refusalTicksLeft - 1);
         refuse(reads.tick(), ReadOutcome.Reason.NO_ANSWER, leader);
         if (core.mayCampaign() && timer.expiresOnTick()) {
             if (leader.isEmpty() && presumedLeader.isPresent()) {
@@ -134,16 +137,30 @@ final class Follower implements MemberRole {
     }
 
     @Override
-    public void onDisconnected(NodeId peer) {
+    public void onDisconnected(NodeId peer, long group) {
         if (leader.isPresent() && leader.get().equals(peer)) {
             // The leader's process is probably gone, and the other members see the same. With leases on, no campaign
             // may begin early: the leader may still be alive and answer reads under its lease.
             refuse(reads.abandon(), ReadOutcome.Reason.NO_ANSWER, leader);
             if (!core.config().usesLeases()) {
                 leaderDisconnected = true;
-                timer.expireSoon();
+                // A member that was refused a moment ago has only noticed the loss sooner, and now waits.
+                if (refusalTicksLeft > 0 || isFirstAfter(peer, group)) {
+                    timer.expireNext();
+                } else {
+                    timer.expireSoon();
+                }
             }
         }
+    }
+
+    /** All members pick the same voter, so its campaign has no rival. */
+    private boolean isFirstAfter(NodeId lost, long group) {
+        List<NodeId> heirs = core.membership().voters().stream()
+                .filter(voter -> !voter.equals(lost))
+                .toList();
+        return !heirs.isEmpty()
+                && heirs.get(new Prng(group).nextInt(heirs.size())).equals(core.self());
     }
 
     /** If the leader's node is the silent one, the time counts, even if this member was quiescent meanwhile. */
@@ -178,6 +195,11 @@ final class Follower implements MemberRole {
                 !leaderDisconnected && ticksSinceLeader < core.config().electionTimeoutTicks();
         if (core.voting().answerPreVote(from, request, leader.filter(heard -> leaderIsAlive))) {
             timer.backOff();
+        } else if (leaderDisconnected) {
+            // The other member went first and has failed here, usually because this log is newer.
+            timer.expireNext();
+        } else {
+            refusalTicksLeft = core.config().heartbeatTicks();
         }
     }
 

@@ -247,7 +247,7 @@ final class Leader implements MemberRole {
     }
 
     @Override
-    public void onDisconnected(NodeId peer) {
+    public void onDisconnected(NodeId peer, long group) {
         replication.disconnected(replication.progressOf(peer));
         if (transferTarget().equals(Optional.of(peer))) {
             abortTransfer(TransferFailure.DISCONNECTED, "the connection to " + peer + " broke");

@@ -43,8 +43,8 @@ sealed interface MemberRole extends MessageHandler permits Follower, Campaign, L
     /** A {@link Persist} has completed. */
     void onPersisted();
 
-    /** The connection to a peer broke. */
-    void onDisconnected(NodeId peer);
+    /** The connection to a peer broke; see {@link RaftCore#disconnected(NodeId, long)}. */
+    void onDisconnected(NodeId peer, long group);
 
     /** The driver has heard nothing from the peer's node for this many ticks. */
     void onSilent(NodeId peer, int ticks);

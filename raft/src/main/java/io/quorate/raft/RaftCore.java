@@ -92,15 +92,23 @@ public final class RaftCore {
         }
     }
 
-    /**
-     * The connection to a peer broke. A leader probes the peer's log again. A follower of that peer campaigns after a
-     * short random delay instead of the full timeout; it begins with pre-votes, so a leader that still has a quorum
-     * stays.
-     */
+    /** {@link #disconnected(NodeId, long)} for a driver that has only one group. */
     public void disconnected(NodeId peer) {
+        disconnected(peer, 0);
+    }
+
+    /**
+     * The connection to a peer broke. A leader probes the peer's log again. One follower of that peer campaigns with
+     * its next tick, the others after a short random delay. A campaign begins with pre-votes, so a leader that still
+     * has a quorum stays.
+     *
+     * @param group the same number at all members. It picks the first follower, so that the groups of a lost node
+     *     spread over the other nodes
+     */
+    public void disconnected(NodeId peer, long group) {
         if (core.isPeer(peer)) {
             wakeIfReliantOn(peer, WakeReason.PEER_DISCONNECTED);
-            core.role().onDisconnected(peer);
+            core.role().onDisconnected(peer, group);
         }
     }
 

@@ -78,7 +78,11 @@ class ElectionTimerTest {
     @DisplayName(
             "is at most two heartbeat intervals after the connection to the leader broke, and never longer than before")
     void expiresSoon() {
-        assertEquals(from(1, 2 * HEARTBEAT), times(timer -> {
+        assertEquals(from(1, 1), times(timer -> {
+            timer.expireNext();
+            assertEquals(1, timer.earlyCampaign());
+        }));
+        assertEquals(from(2, 2 * HEARTBEAT), times(timer -> {
             timer.expireSoon();
             assertEquals(1, timer.earlyCampaign());
         }));

@@ -385,7 +385,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     public void disconnected(NodeId node) {
         ticks.onPeerLost();
         turns.ticked().expectAbsentFollowers();
-        runInput(() -> membersOn(node).forEach(core::disconnected));
+        runInput(() -> membersOn(node).forEach(member -> core.disconnected(member, name.groupId())));
     }
 
     /** Only while {@link #leads}. */
