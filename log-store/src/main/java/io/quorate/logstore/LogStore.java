@@ -3,23 +3,17 @@ package io.quorate.logstore;
 
 import io.quorate.logstore.StoreFiles.Open;
 import io.quorate.logstore.internal.format.FrameFormat;
-import io.quorate.logstore.internal.format.SegmentHeader;
-import io.quorate.logstore.internal.format.SegmentList;
 import io.quorate.logstore.internal.inspect.OverlayDisk;
 import io.quorate.logstore.internal.journal.JournaledLog;
 import io.quorate.logstore.internal.log.KnownDamage;
 import io.quorate.logstore.internal.log.SegmentedLog;
-import io.quorate.logstore.internal.recovery.Repair;
 import io.quorate.logstore.io.Disk;
-import io.quorate.logstore.io.NoHandleException;
-import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.RecoveredLog;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -46,7 +40,7 @@ import java.util.concurrent.Executor;
  * call needs them.
  *
  * <p>This class is the contract of the store. The work is done by {@code StoreFiles}, {@code StoreWrites},
- * {@code StoreReads}, {@code SnapshotFiles} and {@code Repair}.
+ * {@code StoreReads}, {@code StoreSnapshots} and {@code StoreRepairs}.
  */
 public final class LogStore implements AutoCloseable {
     /** The initial value of a digest. */
@@ -58,17 +52,16 @@ public final class LogStore implements AutoCloseable {
     private static final int IN_MEMORY_BUFFER_BYTES = 64 << 10;
     private static final RecoveryReport WITHOUT_FILES = new RecoveryReport(false, 0, -1, false, 0, 0, 0, 0);
 
-    private final Disk disk;
     private final Path directory;
-    private final StoreIdentity identity;
     private final LogStoreConfig config;
     private final Journal journal;
     private final StoreFiles files;
     private final StoreWrites writes;
     private final StoreReads reads;
+    private final StoreSnapshots snapshots;
+    private final StoreRepairs repairs;
     private final JournaledLog journaled;
     private final KnownDamage damage;
-    private final Object snapshotLock = new Object();
 
     private LogStore(
             Disk disk,
@@ -78,14 +71,14 @@ public final class LogStore implements AutoCloseable {
             Executor executor,
             Journal journal)
             throws IOException {
-        this.disk = disk;
         this.directory = directory;
-        this.identity = identity;
         this.config = config;
         this.journal = journal;
         this.files = new StoreFiles(disk, directory, identity, config, executor, journal);
         this.writes = new StoreWrites(files, journal, config);
         this.reads = new StoreReads(files, writes);
+        this.snapshots = new StoreSnapshots(files, writes);
+        this.repairs = new StoreRepairs(files, writes, reads, snapshots);
         this.journaled = files.journaled();
         this.damage = files.damage();
         journaled.setSettler(writes::settle);
@@ -193,15 +186,7 @@ public final class LogStore implements AutoCloseable {
      * @throws IllegalStateException if there is no damage
      */
     public void cutDamage(long fromIndex) {
-        files.write("cut off the damage", now -> cutDamage(now, fromIndex));
-    }
-
-    private void cutDamage(Open now, long fromIndex) throws IOException {
-        Damage found = damage.orThrow();
-        applyRepair(now, found, repair -> {
-            repair.cut(found, fromIndex);
-            journaled.release();
-        });
+        repairs.cutDamage(fromIndex);
     }
 
     /**
@@ -226,10 +211,7 @@ public final class LogStore implements AutoCloseable {
      * @throws IllegalStateException if there is no damage
      */
     public void repair(List<LogEntry> entries) {
-        files.write("repair", now -> {
-            Damage found = damage.orThrow();
-            applyRepair(now, found, repair -> repair.fill(found, entries));
-        });
+        repairs.repair(entries);
     }
 
     /**
@@ -240,9 +222,7 @@ public final class LogStore implements AutoCloseable {
      * @throws IllegalStateException if there is no damage
      */
     public List<LostEntry> lostEntries() {
-        List<LostEntry> lost = new ArrayList<>();
-        files.run("list the lost entries", now -> lost.addAll(repairOf(now).lost(damage.orThrow())));
-        return lost;
+        return repairs.lostEntries();
     }
 
     /**
@@ -251,10 +231,7 @@ public final class LogStore implements AutoCloseable {
      * @param entries entries with the ids and offsets from {@link #lostEntries}
      */
     public void replaceLost(List<LogEntry> entries) {
-        files.write("replace the lost entries", now -> {
-            Damage found = damage.orThrow();
-            applyRepair(now, found, repair -> repair.fillLost(found, entries));
-        });
+        repairs.replaceLost(entries);
     }
 
     /**
@@ -265,15 +242,7 @@ public final class LogStore implements AutoCloseable {
      * @param upToIndex index of the last entry that will be fetched, beyond those given here
      */
     public void repairPart(List<LogEntry> entries, long upToIndex) {
-        files.write("repair", now -> {
-            Damage found = damage.orThrow();
-            long known = Math.max(upToIndex, now.log().segments().active().lastIndex());
-            applyRepair(now, found, repair -> {
-                now.hardState().mark(marks -> marks.durableTo(known));
-                now.hardState().force();
-                repair.fillFirst(found, entries);
-            });
-        });
+        repairs.repairPart(entries, upToIndex);
     }
 
     /**
@@ -289,46 +258,7 @@ public final class LogStore implements AutoCloseable {
      * @throws IllegalStateException if there is no damage
      */
     public void replaceSuffix(List<LogEntry> entries) {
-        files.write("replace the end of the log", now -> {
-            Damage found = damage.orThrow();
-            applyRepair(now, found, repair -> {
-                repair.replaceFrom(found, entries);
-                journaled.release();
-            });
-            long behind = entries.get(entries.size() - 1).index() + 1;
-            Open next = files.alive();
-            if (damage.first().isPresent()) {
-                cutDamage(next, behind);
-            } else {
-                writes.cutSegments(behind);
-            }
-        });
-    }
-
-    private void applyRepair(Open now, Damage found, Repair.Mending mending) throws IOException {
-        files.forceHardState(now);
-        now.log().force();
-        try {
-            mending.apply(repairOf(now));
-        } catch (NoHandleException partly) {
-            files.closeForReopen(now);
-            throw partly;
-        } catch (CorruptLogException earlier) {
-            Optional<Damage> first = now.log().examine(earlier.file());
-            damage.reset(first.isPresent() ? first : Optional.of(found));
-            throw new IllegalArgumentException("earlier damage must be repaired first", earlier);
-        }
-        files.reopen(now);
-    }
-
-    private Repair repairOf(Open now) {
-        return new Repair(
-                disk,
-                directory,
-                identity,
-                now.snapshots(),
-                now.hardState(),
-                now.log().segments());
+        repairs.replaceSuffix(entries);
     }
 
     /** Creates a scrub, which verifies the sealed segments. */
@@ -454,25 +384,7 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if the log is known to be damaged; nothing is deleted then
      */
     public boolean trimPrefix(long firstIndexToKeep, long firstOffsetToKeep) {
-        damage.checkNone();
-        if (files.aliveIfMade().isEmpty()) {
-            return false;
-        }
-        boolean[] trimmed = {false};
-        files.run("trim", now -> {
-            synchronized (snapshotLock) {
-                SegmentList segments = now.log().segments();
-                long last = segments.first().lastIndex();
-                if (segments.size() > 1
-                        && last < firstIndexToKeep
-                        && last <= now.snapshots().covered()
-                        && now.snapshots().hasUpTo(firstOffsetToKeep, last)) {
-                    trimmed[0] = now.log().trimFirst(firstIndexToKeep, () -> damage.prepareTrim(last + 1));
-                    now.snapshots().deleteObsolete(now.log().firstIndex());
-                }
-            }
-        });
-        return trimmed[0];
+        return snapshots.trimPrefix(firstIndexToKeep, firstOffsetToKeep);
     }
 
     /**
@@ -485,39 +397,12 @@ public final class LogStore implements AutoCloseable {
      *     snapshot
      */
     public void saveSnapshot(Snapshot snapshot) {
-        writes.settleUpTo(snapshot.last().index());
-        damage.checkNone();
-        files.run("save a snapshot", now -> {
-            synchronized (snapshotLock) {
-                long newest = now.snapshots().newest();
-                long durable = now.log().durableIndex();
-                if (snapshot.last().index() < newest || snapshot.last().index() > durable) {
-                    throw new IllegalArgumentException(
-                            "a snapshot of entry " + snapshot.last() + ", but the newest snapshot ends at index "
-                                    + newest + " and the log is durable to index " + durable);
-                }
-                // Recovery would mistake a snapshot beyond the durable mark for an unfinished replacement of the log.
-                now.hardState().mark(marks -> marks.forcedTo(now.log().durableIndex()));
-                now.hardState().force();
-                now.snapshots().save(snapshot);
-                now.snapshots().deleteObsolete(now.log().firstIndex());
-            }
-        });
+        snapshots.save(snapshot);
     }
 
     /** Reads the newest intact snapshot. */
     public Optional<Snapshot> latestSnapshot() {
-        if (files.aliveIfMade().isEmpty()) {
-            return Optional.empty();
-        }
-        Open now = files.alive();
-        synchronized (snapshotLock) {
-            try {
-                return now.snapshots().readNewest();
-            } catch (IOException e) {
-                throw StorageException.of(directory, "cannot read the snapshots", e);
-            }
-        }
+        return snapshots.latest();
     }
 
     /**
@@ -528,17 +413,7 @@ public final class LogStore implements AutoCloseable {
      * that it covers. Otherwise the result is empty.
      */
     public Optional<Snapshot> snapshotUpTo(long offset) {
-        if (files.aliveIfMade().isEmpty()) {
-            return Optional.empty();
-        }
-        Open now = files.alive();
-        synchronized (snapshotLock) {
-            try {
-                return now.snapshots().readUpTo(offset, now.log().firstIndex() - 1);
-            } catch (IOException e) {
-                throw StorageException.of(directory, "cannot read the snapshots", e);
-            }
-        }
+        return snapshots.upTo(offset);
     }
 
     /**
@@ -549,22 +424,7 @@ public final class LogStore implements AutoCloseable {
      * @throws IllegalArgumentException if the snapshot has a later term than the current hard state
      */
     public void resetTo(Snapshot snapshot) {
-        reset(snapshot, false);
-    }
-
-    private void reset(Snapshot snapshot, boolean lacksEntries) {
-        files.write("reset", now -> {
-            long term = hardState().term();
-            if (snapshot.last().term() > term) {
-                throw new IllegalArgumentException(
-                        "a snapshot of entry " + snapshot.last() + ", but the hard state has term " + term);
-            }
-            synchronized (snapshotLock) {
-                files.forceHardState(now);
-                now.snapshots().save(snapshot);
-                replace(now, snapshot.last().index() + 1, lacksEntries);
-            }
-        });
+        snapshots.reset(snapshot, false);
     }
 
     /**
@@ -575,7 +435,7 @@ public final class LogStore implements AutoCloseable {
      * @throws IllegalArgumentException as {@link #resetTo}
      */
     public void resetDamagedTo(Snapshot snapshot) {
-        reset(snapshot, true);
+        snapshots.reset(snapshot, true);
     }
 
     /**
@@ -591,73 +451,7 @@ public final class LogStore implements AutoCloseable {
      * @throws IllegalStateException if there is no damage
      */
     public boolean beginBehind(Snapshot snapshot) {
-        boolean[] begun = {false};
-        files.write("start the log after a snapshot", now -> {
-            Damage found = damage.orThrow();
-            if (covers(now, snapshot, found) && continuesFrom(now, found, snapshot)) {
-                synchronized (snapshotLock) {
-                    now.snapshots().save(snapshot);
-                    applyRepair(
-                            now,
-                            found,
-                            repair -> repair.beginBehind(new SegmentHeader(snapshot.last(), snapshot.nextOffset())));
-                }
-                begun[0] = true;
-            }
-        });
-        return begun[0];
-    }
-
-    /**
-     * Whether the snapshot covers enough of the damage. Rotten entries after the snapshot stay recognisable as damage.
-     * Entries that were set aside are intact and would count as correct again, so the snapshot must cover all of them.
-     */
-    private boolean covers(Open now, Snapshot snapshot, Damage found) throws IOException {
-        long end = snapshot.last().index();
-        return !found.isOpenEnded()
-                && end >= found.firstIndex()
-                && (end >= found.lastIndex() || idAt(now, found.lastIndex()).isEmpty());
-    }
-
-    /**
-     * Whether this log has or had the snapshot's last entry, so that the later entries follow the snapshot. If that
-     * entry is damaged, both neighbours of the damage must have its term. That is enough, because terms never fall
-     * along a log.
-     */
-    private boolean continuesFrom(Open now, Damage found, Snapshot snapshot) throws IOException {
-        long end = snapshot.last().index();
-        Optional<EntryId> there = idAt(now, end);
-        if (there.isPresent()) {
-            return there.get().equals(snapshot.last());
-        }
-        Optional<EntryId> before = idAt(now, found.firstIndex() - 1);
-        Optional<EntryId> behind = idAt(now, Math.max(end, found.lastIndex()) + 1);
-        return before.isPresent()
-                && behind.isPresent()
-                && before.get().term() == snapshot.last().term()
-                && behind.get().term() == snapshot.last().term();
-    }
-
-    /** The id of the entry at {@code index}; empty if the entry is missing or damaged. */
-    private Optional<EntryId> idAt(Open now, long index) throws IOException {
-        EntryId before = now.log().segments().first().header().before();
-        if (index <= before.index()) {
-            return index == before.index() ? Optional.of(before) : Optional.empty();
-        }
-        try {
-            return reads.young().read(now.reader().read(index, index, 1), index, index, 1).stream()
-                    .map(LogEntry::id)
-                    .findFirst();
-        } catch (CorruptLogException damaged) {
-            return Optional.empty();
-        }
-    }
-
-    private void replace(Open old, long firstIndex, boolean lacksEntries) throws IOException {
-        old.hardState()
-                .mark(marks -> lacksEntries ? marks.resettingDamagedTo(firstIndex) : marks.resettingTo(firstIndex));
-        old.hardState().force();
-        files.reopen(old);
+        return repairs.beginBehind(snapshot);
     }
 
     /**
@@ -726,14 +520,7 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if an earlier entry is damaged
      */
     public void setAside(long fromIndex, long toIndex) {
-        writes.settleUpTo(toIndex);
-        files.look(
-                        "read from index " + fromIndex,
-                        reader -> reader.asDamage(
-                                fromIndex,
-                                toIndex,
-                                "DIVERGED: intact entries, but the other replicas have different ones"))
-                .ifPresent(found -> damage.note(files.alive().log(), found));
+        repairs.setAside(fromIndex, toIndex);
     }
 
     /**

@@ -11,6 +11,7 @@ import io.quorate.logstore.internal.log.EntryReader;
 import io.quorate.logstore.internal.log.KnownDamage;
 import io.quorate.logstore.internal.log.SegmentedLog;
 import io.quorate.logstore.internal.recovery.Recovery;
+import io.quorate.logstore.internal.recovery.Repair;
 import io.quorate.logstore.internal.write.Background;
 import io.quorate.logstore.internal.write.FrameWriter;
 import io.quorate.logstore.io.Disk;
@@ -95,6 +96,20 @@ final class StoreFiles {
         } else {
             open = recover();
         }
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    Repair repairOf(Open now) {
+        return new Repair(
+                disk,
+                directory,
+                identity,
+                now.snapshots(),
+                now.hardState(),
+                now.log().segments());
     }
 
     private Open recover() throws IOException {

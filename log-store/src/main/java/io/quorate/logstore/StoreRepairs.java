@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.logstore;
+
+import io.quorate.logstore.StoreFiles.Open;
+import io.quorate.logstore.internal.format.SegmentHeader;
+import io.quorate.logstore.internal.log.KnownDamage;
+import io.quorate.logstore.internal.recovery.Repair;
+import io.quorate.logstore.io.NoHandleException;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.LogEntry;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Repairs the damage of a {@link LogStore}. {@link Repair} changes the files, and this class opens the log again. */
+final class StoreRepairs {
+    private final StoreFiles files;
+    private final StoreWrites writes;
+    private final StoreReads reads;
+    private final StoreSnapshots snapshots;
+    private final KnownDamage damage;
+
+    StoreRepairs(StoreFiles files, StoreWrites writes, StoreReads reads, StoreSnapshots snapshots) {
+        this.files = files;
+        this.writes = writes;
+        this.reads = reads;
+        this.snapshots = snapshots;
+        this.damage = files.damage();
+    }
+
+    void cutDamage(long fromIndex) {
+        files.write("cut off the damage", now -> cutDamage(now, fromIndex));
+    }
+
+    private void cutDamage(Open now, long fromIndex) throws IOException {
+        Damage found = damage.orThrow();
+        applyRepair(now, found, repair -> {
+            repair.cut(found, fromIndex);
+            files.journaled().release();
+        });
+    }
+
+    void repair(List<LogEntry> entries) {
+        files.write("repair", now -> {
+            Damage found = damage.orThrow();
+            applyRepair(now, found, repair -> repair.fill(found, entries));
+        });
+    }
+
+    List<LostEntry> lostEntries() {
+        List<LostEntry> lost = new ArrayList<>();
+        files.run(
+                "list the lost entries", now -> lost.addAll(files.repairOf(now).lost(damage.orThrow())));
+        return lost;
+    }
+
+    void replaceLost(List<LogEntry> entries) {
+        files.write("replace the lost entries", now -> {
+            Damage found = damage.orThrow();
+            applyRepair(now, found, repair -> repair.fillLost(found, entries));
+        });
+    }
+
+    void repairPart(List<LogEntry> entries, long upToIndex) {
+        files.write("repair", now -> {
+            Damage found = damage.orThrow();
+            long known = Math.max(upToIndex, now.log().segments().active().lastIndex());
+            applyRepair(now, found, repair -> {
+                now.hardState().mark(marks -> marks.durableTo(known));
+                now.hardState().force();
+                repair.fillFirst(found, entries);
+            });
+        });
+    }
+
+    void replaceSuffix(List<LogEntry> entries) {
+        files.write("replace the end of the log", now -> {
+            Damage found = damage.orThrow();
+            applyRepair(now, found, repair -> {
+                repair.replaceFrom(found, entries);
+                files.journaled().release();
+            });
+            long behind = entries.get(entries.size() - 1).index() + 1;
+            Open next = files.alive();
+            if (damage.first().isPresent()) {
+                cutDamage(next, behind);
+            } else {
+                writes.cutSegments(behind);
+            }
+        });
+    }
+
+    void setAside(long fromIndex, long toIndex) {
+        writes.settleUpTo(toIndex);
+        files.look(
+                        "read from index " + fromIndex,
+                        reader -> reader.asDamage(
+                                fromIndex,
+                                toIndex,
+                                "DIVERGED: intact entries, but the other replicas have different ones"))
+                .ifPresent(found -> damage.note(files.alive().log(), found));
+    }
+
+    boolean beginBehind(Snapshot snapshot) {
+        boolean[] begun = {false};
+        files.write("start the log after a snapshot", now -> {
+            Damage found = damage.orThrow();
+            if (covers(now, snapshot, found) && continuesFrom(now, found, snapshot)) {
+                SegmentHeader start = new SegmentHeader(snapshot.last(), snapshot.nextOffset());
+                snapshots.saveAndThen(
+                        now, snapshot, saved -> applyRepair(saved, found, repair -> repair.beginBehind(start)));
+                begun[0] = true;
+            }
+        });
+        return begun[0];
+    }
+
+    /**
+     * Whether the snapshot covers enough of the damage. Rotten entries after the snapshot stay recognisable as damage.
+     * Entries that were set aside are intact and would count as correct again, so the snapshot must cover all of them.
+     */
+    private boolean covers(Open now, Snapshot snapshot, Damage found) throws IOException {
+        long end = snapshot.last().index();
+        return !found.isOpenEnded()
+                && end >= found.firstIndex()
+                && (end >= found.lastIndex() || idAt(now, found.lastIndex()).isEmpty());
+    }
+
+    /**
+     * Whether this log has or had the snapshot's last entry, so that the later entries follow the snapshot. If that
+     * entry is damaged, both neighbours of the damage must have its term. That is enough, because terms never fall
+     * along a log.
+     */
+    private boolean continuesFrom(Open now, Damage found, Snapshot snapshot) throws IOException {
+        long end = snapshot.last().index();
+        Optional<EntryId> there = idAt(now, end);
+        if (there.isPresent()) {
+            return there.get().equals(snapshot.last());
+        }
+        Optional<EntryId> before = idAt(now, found.firstIndex() - 1);
+        Optional<EntryId> behind = idAt(now, Math.max(end, found.lastIndex()) + 1);
+        return before.isPresent()
+                && behind.isPresent()
+                && before.get().term() == snapshot.last().term()
+                && behind.get().term() == snapshot.last().term();
+    }
+
+    /** The id of the entry at {@code index}; empty if the entry is missing or damaged. */
+    private Optional<EntryId> idAt(Open now, long index) throws IOException {
+        EntryId before = now.log().segments().first().header().before();
+        if (index <= before.index()) {
+            return index == before.index() ? Optional.of(before) : Optional.empty();
+        }
+        try {
+            return reads.young().read(now.reader().read(index, index, 1), index, index, 1).stream()
+                    .map(LogEntry::id)
+                    .findFirst();
+        } catch (CorruptLogException damaged) {
+            return Optional.empty();
+        }
+    }
+
+    private void applyRepair(Open now, Damage found, Repair.Mending mending) throws IOException {
+        files.forceHardState(now);
+        now.log().force();
+        try {
+            mending.apply(files.repairOf(now));
+        } catch (NoHandleException partly) {
+            files.closeForReopen(now);
+            throw partly;
+        } catch (CorruptLogException earlier) {
+            Optional<Damage> first = now.log().examine(earlier.file());
+            damage.reset(first.isPresent() ? first : Optional.of(found));
+            throw new IllegalArgumentException("earlier damage must be repaired first", earlier);
+        }
+        files.reopen(now);
+    }
+}
