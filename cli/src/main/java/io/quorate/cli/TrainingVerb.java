@@ -8,6 +8,10 @@ import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.LoopbackPorts;
 import io.quorate.cli.base.Verb;
 import io.quorate.cli.output.Terminal;
+import io.quorate.client.LogRecord;
+import io.quorate.client.Producer;
+import io.quorate.client.ProducerConfig;
+import io.quorate.client.QuorateClient;
 import io.quorate.node.config.NodeConfig;
 import io.quorate.node.config.NodeConfigLoader;
 import io.quorate.node.server.QuorateServer;
@@ -32,8 +36,8 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /**
- * Runs three nodes and the common verbs in this process. The JVM then archives the classes that were loaded, and
- * servers and client verbs start in about half the time. The build runs this verb.
+ * Runs three nodes, the common verbs and a failover in this process. The JVM then archives the classes that were loaded,
+ * and servers and client verbs start in about half the time. The build runs this verb.
  */
 @Command(name = "training", hidden = true, header = "Exercise everything once, for the class-data archive.")
 final class TrainingVerb extends Verb {
@@ -61,6 +65,7 @@ final class TrainingVerb extends Verb {
             String bootstrap =
                     servers.stream().map(QuorateServer::clientAddress).collect(Collectors.joining(","));
             exerciseVerbs(bootstrap, directory);
+            exerciseFailover(bootstrap, servers);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
@@ -123,6 +128,25 @@ final class TrainingVerb extends Verb {
             if (exitCode != ExitCode.OK && exitCode != ExitCode.NOT_FOUND) {
                 throw CliException.failed(
                         "TRAINING", "quorate " + String.join(" ", command) + " ended with " + exitCode, "");
+            }
+        }
+    }
+
+    /** Writers wait during a failover, and a class from the archive loads much faster than one from a jar. */
+    private static void exerciseFailover(String bootstrap, List<QuorateServer> servers) {
+        LogRecord record = LogRecord.of(new byte[] {1});
+        try (QuorateClient client = QuorateClient.connect(bootstrap)) {
+            client.admin().createTopic("failover", 1, NODES);
+            try (Producer producer = client.producer("failover", ProducerConfig.DEFAULT)) {
+                producer.send(record).join();
+                int leader = client.admin()
+                        .describeTopic("failover")
+                        .partitions()
+                        .get(0)
+                        .leaderId();
+                // The node that was asked may not know the leader yet. Any node will do then.
+                servers.get(Math.max(0, leader - 1)).stop(Duration.ZERO);
+                producer.send(record).join();
             }
         }
     }

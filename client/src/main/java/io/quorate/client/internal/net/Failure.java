@@ -15,6 +15,7 @@ import io.quorate.client.QuorateException.Outcome;
 import io.quorate.v1.LaneEnd;
 import io.quorate.v1.LaneRefusal;
 import io.quorate.v1.RefusalDetail;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.util.HashMap;
@@ -163,8 +164,8 @@ public record Failure(
     }
 
     /**
-     * Loads and initialises the classes that are needed to read a refusal. That takes some 100 ms in a new process, and
-     * the first refusal usually comes during a change of leader. To be called before, and not on the loop.
+     * Loads and initialises the classes that are needed to read a refusal or a broken connection. That takes some 100 ms
+     * in a new process, and the first failure usually comes during a change of leader. Call it early, and not on the loop.
      */
     public static void prepare() {
         com.google.rpc.Status refusal = com.google.rpc.Status.newBuilder()
@@ -177,6 +178,7 @@ public record Failure(
                 .build();
         StatusRuntimeException received = StatusProto.toStatusRuntimeException(refusal);
         of(received.getStatus(), received.getTrailers());
+        of(Status.UNAVAILABLE.withCause(new IOException("broken")), null);
         of(LaneEnd.newBuilder()
                 .setRefusal(LaneRefusal.newBuilder().addMetadata(RefusalDetail.getDefaultInstance()))
                 .build()
