@@ -128,10 +128,10 @@
               <excludes>
                 <exclude>io/quorate/node/server/**</exclude>
                 <exclude>io/quorate/node/config/YamlSource*</exclude>
-                <exclude>io/quorate/node/login/TrustedProxies*</exclude>
-                <exclude>io/quorate/node/http/**</exclude>
-                <exclude>io/quorate/node/tls/**</exclude>
-                <exclude>io/quorate/node/port/**</exclude>
+                <exclude>io/quorate/node/door/login/TrustedProxies*</exclude>
+                <exclude>io/quorate/node/protocol/http/**</exclude>
+                <exclude>io/quorate/node/protocol/tls/**</exclude>
+                <exclude>io/quorate/node/protocol/port/**</exclude>
               </excludes>
             </configuration>
           </execution>
@@ -162,11 +162,11 @@
               <excludes>
                 <exclude>io/quorate/node/server/**</exclude>
                 <exclude>io/quorate/node/config/**</exclude>
-                <exclude>io/quorate/node/http/**</exclude>
-                <exclude>io/quorate/node/tls/**</exclude>
-                <exclude>io/quorate/node/port/**</exclude>
-                <exclude>io/quorate/node/rpc/**</exclude>
-                <exclude>io/quorate/node/peer/**</exclude>
+                <exclude>io/quorate/node/protocol/http/**</exclude>
+                <exclude>io/quorate/node/protocol/tls/**</exclude>
+                <exclude>io/quorate/node/protocol/port/**</exclude>
+                <exclude>io/quorate/node/protocol/rpc/**</exclude>
+                <exclude>io/quorate/node/protocol/peer/**</exclude>
               </excludes>
             </configuration>
           </execution>

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.node.config.TlsConfig;
 import io.quorate.node.config.TlsMode;
-import io.quorate.node.tls.NodeTls;
+import io.quorate.node.protocol.tls.NodeTls;
 import io.quorate.raft.log.NodeId;
 import io.quorate.wire.tls.Identities;
 import io.quorate.wire.tls.Pem;

@@ -10,7 +10,7 @@ import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.logstore.LostStateException;
 import io.quorate.logstore.io.NioDisk;
-import io.quorate.node.hosting.GroupDirectories;
+import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;

@@ -34,6 +34,20 @@ import org.junit.jupiter.api.TestFactory;
 class ArchitectureTest {
     private static final List<String> MODULES = List.of("wire", "raft", "logstore", "client", "node", "cli");
 
+    /** The floors of a node, from the bottom. Each is one folder, and uses only those before it. */
+    private static final List<String> FLOORS = List.of(
+            "io.quorate.node.api..",
+            "io.quorate.node.seam..",
+            "io.quorate.node.time..",
+            "io.quorate.node.feature..",
+            "io.quorate.node.replication..",
+            "io.quorate.node.cluster..",
+            "io.quorate.node",
+            "io.quorate.node.door..",
+            "io.quorate.node.config..",
+            "io.quorate.node.protocol..",
+            "io.quorate.node.server..");
+
     /** The packages of a node's replication. Each uses only those before it. */
     private static final List<String> REPLICATION =
             List.of("group", "disk", "replica", "partition", "repair", "hosting", "warmup");
@@ -148,84 +162,71 @@ class ArchitectureTest {
         return layers("io.quorate.logstore.internal", LOG_STORE);
     }
 
+    @Test
+    @DisplayName("has a floor for each folder of a node")
+    void everyFolderHasAFloor() {
+        classes()
+                .that()
+                .resideInAPackage("io.quorate.node..")
+                .should()
+                .resideInAnyPackage(floors(0, FLOORS.size()))
+                .check(ProductionClasses.ALL);
+    }
+
     @TestFactory
-    @DisplayName("a node is a core with adapters around it:")
-    Stream<DynamicTest> node() {
-        return Stream.of(
-                rule(
-                        "replicas, the API and the seams know neither gRPC nor protobuf",
+    @DisplayName("each floor of a node uses only the floors below it:")
+    Stream<DynamicTest> nodeHasFloors() {
+        return IntStream.range(1, FLOORS.size())
+                .mapToObj(i -> rule(
+                        FLOORS.get(i - 1) + " uses none of " + FLOORS.subList(i, FLOORS.size()),
                         noClasses()
                                 .that()
-                                .resideInAnyPackage(
-                                        "io.quorate.node",
-                                        "io.quorate.node.api..",
-                                        "io.quorate.node.events..",
-                                        "io.quorate.node.coordinator..",
-                                        "io.quorate.node.seam..",
-                                        "io.quorate.node.time..")
-                                .or()
-                                .resideInAnyPackage(replication())
+                                .resideInAPackage(FLOORS.get(i - 1))
+                                .should()
+                                .dependOnClassesThat()
+                                .resideInAnyPackage(floors(i, FLOORS.size()))));
+    }
+
+    private static String[] floors(int from, int to) {
+        return FLOORS.subList(from, to).toArray(String[]::new);
+    }
+
+    @TestFactory
+    @DisplayName("a node is a core with protocols around it:")
+    Stream<DynamicTest> node() {
+        String[] belowProtocols = floors(0, FLOORS.indexOf("io.quorate.node.protocol.."));
+        return Stream.of(
+                rule(
+                        "no floor below the protocols uses gRPC, Netty or Jetty",
+                        noClasses()
+                                .that()
+                                .resideInAnyPackage(belowProtocols)
+                                .should()
+                                .dependOnClassesThat()
+                                .resideInAnyPackage("io.grpc..", "io.netty..", "org.eclipse.jetty..")),
+                rule(
+                        "below the protocols, only the cluster's floor uses protobuf, for what it stores and asks",
+                        noClasses()
+                                .that()
+                                .resideInAnyPackage(belowProtocols)
+                                .and()
+                                .resideOutsideOfPackage("io.quorate.node.cluster..")
                                 .should()
                                 .dependOnClassesThat()
                                 .resideInAnyPackage(GRPC_AND_PROTOBUF)),
                 rule(
-                        "metadata uses protobuf in its codec only",
+                        "metadata, events and coordinators use protobuf in their codecs only",
                         noClasses()
                                 .that()
-                                .resideInAPackage("io.quorate.node.metadata..")
+                                .resideInAnyPackage(
+                                        "io.quorate.node.cluster.metadata..",
+                                        "io.quorate.node.cluster.events..",
+                                        "io.quorate.node.cluster.coordinator..")
                                 .and()
                                 .haveNameNotMatching(".*Codec(\\$.*)?")
                                 .should()
                                 .dependOnClassesThat()
                                 .resideInAnyPackage(GRPC_AND_PROTOBUF)),
-                rule(
-                        "only the server's wiring uses the adapters",
-                        noClasses()
-                                .that()
-                                .resideInAnyPackage(
-                                        "io.quorate.node",
-                                        "io.quorate.node.api..",
-                                        "io.quorate.node.seam..",
-                                        "io.quorate.node.time..",
-                                        "io.quorate.node.metadata..")
-                                .or()
-                                .resideInAnyPackage(replication())
-                                .should()
-                                .dependOnClassesThat()
-                                .resideInAnyPackage(
-                                        "io.quorate.node.rpc..",
-                                        "io.quorate.node.peer..",
-                                        "io.quorate.node.forward..",
-                                        "io.quorate.node.http..",
-                                        "io.quorate.node.server..",
-                                        "io.quorate.node.config..")),
-                rule(
-                        "the seams do not depend on the code that uses them",
-                        noClasses()
-                                .that()
-                                .resideInAPackage("io.quorate.node.seam..")
-                                .should()
-                                .dependOnClassesThat()
-                                .resideInAnyPackage("io.quorate.node", "io.quorate.node.metadata..")
-                                .orShould()
-                                .dependOnClassesThat()
-                                .resideInAnyPackage(replication())),
-                rule(
-                        "the cluster's time uses the seams, but none of its own users",
-                        classes()
-                                .that()
-                                .resideInAPackage("io.quorate.node.time..")
-                                .should()
-                                .onlyDependOnClassesThat()
-                                .resideInAnyPackage(
-                                        "io.quorate.node.time..",
-                                        "io.quorate.node.api..",
-                                        "io.quorate.node.seam..",
-                                        "io.quorate.logstore..",
-                                        "io.quorate.raft.log..",
-                                        "org.slf4j..",
-                                        "org.jspecify.annotations",
-                                        "java..")),
                 rule(
                         "only the command line prints",
                         noClasses()
@@ -240,7 +241,7 @@ class ArchitectureTest {
     @TestFactory
     @DisplayName("each part of replication uses only the parts before it:")
     Stream<DynamicTest> replicationIsLayered() {
-        return layers("io.quorate.node", REPLICATION);
+        return layers("io.quorate.node.replication", REPLICATION);
     }
 
     private static Stream<DynamicTest> layers(String parent, List<String> layers) {
@@ -259,10 +260,6 @@ class ArchitectureTest {
 
     private static String[] packages(String parent, List<String> names) {
         return names.stream().map(name -> parent + "." + name + "..").toArray(String[]::new);
-    }
-
-    private static String[] replication() {
-        return packages("io.quorate.node", REPLICATION);
     }
 
     @TestFactory

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
-import io.quorate.node.group.GroupName;
-import io.quorate.node.hosting.LeaderBalancer;
-import io.quorate.node.hosting.LocalReplicas;
-import io.quorate.node.metadata.MetadataService;
-import io.quorate.node.replica.Replica;
+import io.quorate.node.cluster.metadata.MetadataService;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.hosting.LeaderBalancer;
+import io.quorate.node.replication.hosting.LocalReplicas;
+import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
-import io.quorate.node.admission.KnownPeers;
-import io.quorate.node.admission.PeerGuard;
-import io.quorate.node.admission.PeerRecords;
-import io.quorate.node.admission.Registrations;
-import io.quorate.node.metadata.Gossip;
-import io.quorate.node.metadata.NodeRecord;
-import io.quorate.node.metadata.Peers;
+import io.quorate.node.cluster.admission.KnownPeers;
+import io.quorate.node.cluster.admission.PeerGuard;
+import io.quorate.node.cluster.admission.PeerRecords;
+import io.quorate.node.cluster.admission.Registrations;
+import io.quorate.node.cluster.metadata.Gossip;
+import io.quorate.node.cluster.metadata.NodeRecord;
+import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
 import io.quorate.raft.log.NodeId;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
-import io.quorate.node.admission.KnownPeers;
-import io.quorate.node.admission.SecondCluster;
 import io.quorate.node.api.NodeWarnings;
+import io.quorate.node.cluster.admission.KnownPeers;
+import io.quorate.node.cluster.admission.SecondCluster;
 import io.quorate.node.seam.Clock;
 import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;

@@ -2,15 +2,15 @@
 package io.quorate.node;
 
 import io.quorate.node.api.EventKind;
-import io.quorate.node.events.ClockWatch;
-import io.quorate.node.events.EventObserver;
-import io.quorate.node.events.FlightRecorder;
-import io.quorate.node.events.FollowerLag;
-import io.quorate.node.events.RefusalCounts;
-import io.quorate.node.group.ReplicaObserver;
-import io.quorate.node.metadata.TopicState;
-import io.quorate.node.replica.Replica;
-import io.quorate.node.replica.TickedReplicas;
+import io.quorate.node.cluster.events.ClockWatch;
+import io.quorate.node.cluster.events.EventObserver;
+import io.quorate.node.cluster.events.FlightRecorder;
+import io.quorate.node.cluster.events.FollowerLag;
+import io.quorate.node.cluster.events.RefusalCounts;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.replica.TickedReplicas;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.time.ClusterClock;

@@ -2,9 +2,9 @@
 package io.quorate.node;
 
 import io.quorate.logstore.LogStoreConfig;
-import io.quorate.node.coordinator.GroupSettings;
-import io.quorate.node.disk.DiskLimits;
-import io.quorate.node.repair.ScrubSettings;
+import io.quorate.node.cluster.coordinator.GroupSettings;
+import io.quorate.node.replication.disk.DiskLimits;
+import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.raft.RaftConfig;
 import io.quorate.raft.log.NodeId;

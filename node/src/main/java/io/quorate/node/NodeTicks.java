@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
-import io.quorate.node.disk.DiskWatch;
-import io.quorate.node.hosting.LeaderBalancer;
-import io.quorate.node.replica.TickedReplicas;
+import io.quorate.node.replication.disk.DiskWatch;
+import io.quorate.node.replication.hosting.LeaderBalancer;
+import io.quorate.node.replication.replica.TickedReplicas;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.time.ClusterClock;

@@ -8,7 +8,7 @@ import io.quorate.node.api.NodeEvent;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
-import io.quorate.node.group.ReplicaObserver;
+import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.Clock;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;

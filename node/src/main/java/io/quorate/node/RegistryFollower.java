@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
-import io.quorate.node.admission.PeerGuard;
-import io.quorate.node.group.GroupName;
-import io.quorate.node.group.MemberId;
-import io.quorate.node.hosting.LocalReplicas;
-import io.quorate.node.metadata.Gossip;
-import io.quorate.node.metadata.Leaders;
-import io.quorate.node.metadata.MetadataService;
-import io.quorate.node.metadata.TopicState;
-import io.quorate.node.partition.Retention;
+import io.quorate.node.cluster.admission.PeerGuard;
+import io.quorate.node.cluster.metadata.Gossip;
+import io.quorate.node.cluster.metadata.Leaders;
+import io.quorate.node.cluster.metadata.MetadataService;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.hosting.LocalReplicas;
+import io.quorate.node.replication.partition.Retention;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.NodeId;
 import java.util.LinkedHashMap;

@@ -20,7 +20,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
-import io.quorate.node.metadata.Peers;
+import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,7 +5,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.quorate.logstore.io.NioDisk;
 import io.quorate.node.NodeRuntime.Seams;
 import io.quorate.node.api.NodeApi;
-import io.quorate.node.peer.GrpcTransport;
+import io.quorate.node.protocol.peer.GrpcTransport;
 import io.quorate.node.seam.Clock;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.server.QuorateServer;

@@ -4,7 +4,7 @@ package io.quorate.cli.cert;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.Verb;
-import io.quorate.node.group.MemberId;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.wire.text.FileKind;
 import io.quorate.wire.tls.AlternativeNames;
 import io.quorate.wire.tls.CertificateAuthority;

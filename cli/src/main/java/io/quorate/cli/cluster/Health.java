@@ -6,7 +6,7 @@ import io.quorate.cli.cluster.ClusterSnapshot.GroupView;
 import io.quorate.cli.cluster.ClusterSnapshot.NodeView;
 import io.quorate.cli.cluster.ClusterSnapshot.SpaceLevel;
 import io.quorate.cli.cluster.ClusterSnapshot.State;
-import io.quorate.node.admission.DirectoryAdvice;
+import io.quorate.node.api.DirectoryAdvice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;

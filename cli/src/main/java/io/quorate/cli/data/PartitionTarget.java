@@ -4,7 +4,7 @@ package io.quorate.cli.data;
 import io.quorate.cli.base.CliException;
 import io.quorate.client.QuorateClient;
 import io.quorate.node.api.GroupApi;
-import io.quorate.node.security.AuditEvent;
+import io.quorate.node.cluster.security.AuditEvent;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;

@@ -6,7 +6,7 @@ import io.quorate.cli.base.ExitCode;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.NioDisk;
 import io.quorate.node.api.NodeEvent;
-import io.quorate.node.events.EventRing;
+import io.quorate.node.cluster.events.EventRing;
 import io.quorate.v1.Event;
 import io.quorate.v1.EventKind;
 import io.quorate.wire.text.FileKind;

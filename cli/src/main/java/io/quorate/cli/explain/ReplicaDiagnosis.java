@@ -10,7 +10,7 @@ import io.quorate.cli.cluster.ClusterSnapshot.SpaceLevel;
 import io.quorate.cli.cluster.ClusterSnapshot.State;
 import io.quorate.cli.explain.Finding.Cause;
 import io.quorate.cli.explain.Finding.Severity;
-import io.quorate.node.admission.DirectoryAdvice;
+import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.v1.EventKind;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.config;
 
-import io.quorate.node.login.TrustedProxies;
-import io.quorate.node.security.AccessLimits;
+import io.quorate.node.cluster.security.AccessLimits;
+import io.quorate.node.door.login.TrustedProxies;
 import java.time.Duration;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -17,11 +17,10 @@ import static io.quorate.node.config.ValueType.oneOf;
 
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.NodeSettings;
-import io.quorate.node.events.EventRing;
-import io.quorate.node.group.MemberId;
-import io.quorate.node.http.HttpOptions;
-import io.quorate.node.login.TrustedProxies;
-import io.quorate.node.repair.ScrubSettings;
+import io.quorate.node.cluster.events.EventRing;
+import io.quorate.node.door.login.TrustedProxies;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -242,7 +241,7 @@ public final class ConfigKeys {
     static final ConfigKey<Integer> HTTP_MAX_CONNECTIONS = withDefault(
             "http.max_connections",
             integer(4, 4_000),
-            HttpOptions.DEFAULT_MAX_CONNECTIONS,
+            NodeConfig.DEFAULT_HTTP_MAX_CONNECTIONS,
             "Open HTTP connections; three quarters of them may read or follow. The node allows at most an"
                     + " eighth of its limit on open files.");
     static final ConfigKey<Boolean> HTTP_REFUSE_HTTP10_READS = withDefault(

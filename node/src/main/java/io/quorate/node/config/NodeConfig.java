@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.NodeSettings;
-import io.quorate.node.disk.DiskLimits;
-import io.quorate.node.repair.ScrubSettings;
+import io.quorate.node.replication.disk.DiskLimits;
+import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.raft.RaftConfig;
 import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;
@@ -45,6 +45,7 @@ public record NodeConfig(
         int maxConnections,
         AuthConfig auth) {
     public static final int DEFAULT_MAX_CONNECTIONS = 4_000;
+    public static final int DEFAULT_HTTP_MAX_CONNECTIONS = 1_000;
 
     /**
      * Derives the missing defaults, and checks the rules that involve several keys.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.config;
 
-import io.quorate.node.group.MemberId;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.log.NodeId;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server;
 
+import io.quorate.node.cluster.security.FirstAdministrator;
 import io.quorate.node.config.ConfigException;
-import io.quorate.node.security.FirstAdministrator;
 import io.quorate.wire.text.TextFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

@@ -3,7 +3,7 @@ package io.quorate.node.server;
 
 import io.quorate.node.config.ConfigException;
 import io.quorate.node.config.NodeConfig;
-import io.quorate.node.tls.NodeTls;
+import io.quorate.node.protocol.tls.NodeTls;
 import io.quorate.wire.tls.TlsFileException;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,13 +3,13 @@ package io.quorate.node.server;
 
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.NodeWarnings;
-import io.quorate.node.port.Port;
-import io.quorate.node.port.RefusedHandshake;
+import io.quorate.node.cluster.security.AuditEvent;
+import io.quorate.node.protocol.port.Port;
+import io.quorate.node.protocol.port.RefusedHandshake;
+import io.quorate.node.protocol.tls.NodeTls;
+import io.quorate.node.protocol.tls.TlsMaterial;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.FileRoom;
-import io.quorate.node.security.AuditEvent;
-import io.quorate.node.tls.NodeTls;
-import io.quorate.node.tls.TlsMaterial;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

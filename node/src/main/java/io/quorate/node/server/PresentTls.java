@@ -2,9 +2,9 @@
 package io.quorate.node.server;
 
 import io.quorate.node.config.TlsMode;
-import io.quorate.node.http.HttpTls;
-import io.quorate.node.tls.NodeTls;
-import io.quorate.node.tls.TlsMaterial;
+import io.quorate.node.protocol.http.HttpTls;
+import io.quorate.node.protocol.tls.NodeTls;
+import io.quorate.node.protocol.tls.TlsMaterial;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Instant;

@@ -6,7 +6,7 @@ import io.quorate.node.config.AuthConfig;
 import io.quorate.node.config.HostPort;
 import io.quorate.node.config.NodeConfig;
 import io.quorate.node.config.TlsConfig;
-import io.quorate.node.http.HttpOptions;
+import io.quorate.node.protocol.http.HttpOptions;
 import io.quorate.raft.log.NodeId;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

@@ -10,7 +10,7 @@ import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.TopicPartition;
-import io.quorate.node.group.ReplicaObserver;
+import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.Message;

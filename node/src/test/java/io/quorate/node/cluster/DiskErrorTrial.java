@@ -29,7 +29,7 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
-import io.quorate.node.group.ReplicaObserver;
+import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.raft.Membership;
 import io.quorate.raft.Persist;
 import io.quorate.raft.log.HardState;

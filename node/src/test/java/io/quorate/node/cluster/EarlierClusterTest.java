@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
-import io.quorate.node.admission.KnownPeers;
-import io.quorate.node.admission.KnownPeersFile;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.admission.KnownPeers;
+import io.quorate.node.cluster.admission.KnownPeersFile;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.PreVoteRequest;

@@ -13,7 +13,7 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
-import io.quorate.node.repair.ScrubSettings;
+import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.LogEntry;
 import java.nio.file.Path;

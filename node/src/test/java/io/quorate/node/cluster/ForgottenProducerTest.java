@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
-import io.quorate.node.partition.ProducerTable;
+import io.quorate.node.replication.partition.ProducerTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;

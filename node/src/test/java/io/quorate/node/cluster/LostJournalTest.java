@@ -20,7 +20,7 @@ import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
-import io.quorate.node.partition.LossMarker;
+import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;

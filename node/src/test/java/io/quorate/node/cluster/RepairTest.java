@@ -29,7 +29,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
-import io.quorate.node.repair.ScrubSettings;
+import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.wire.InvalidBatchException;

@@ -17,7 +17,7 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
-import io.quorate.node.partition.LossMarker;
+import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.log.LogEntry;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster;
 
-import static io.quorate.node.security.AccessChanges.password;
+import static io.quorate.node.cluster.security.AccessChanges.password;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.SecurityMode;
-import io.quorate.node.security.AccessChange;
-import io.quorate.node.security.AccessState;
-import io.quorate.node.security.FirstAdministrator;
-import io.quorate.node.security.Operation;
-import io.quorate.node.security.Resource;
-import io.quorate.node.security.Security;
-import io.quorate.node.security.SecuritySetup;
+import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.cluster.security.FirstAdministrator;
+import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.cluster.security.Resource;
+import io.quorate.node.cluster.security.Security;
+import io.quorate.node.cluster.security.SecuritySetup;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.NodeSettings;
-import io.quorate.node.disk.DiskLimits;
+import io.quorate.node.replication.disk.DiskLimits;
 import io.quorate.raft.RaftConfig;
 import io.quorate.raft.log.NodeId;
 import java.io.IOException;

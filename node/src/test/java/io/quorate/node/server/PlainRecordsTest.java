@@ -10,7 +10,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.rpc.ErrorMapping;
+import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.testing.Await;
 import io.quorate.node.testing.RecordingObserver;
 import io.quorate.v1.AppendRequest;

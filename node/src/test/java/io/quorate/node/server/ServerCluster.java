@@ -5,7 +5,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.NodeSettings;
-import io.quorate.node.disk.DiskLimits;
+import io.quorate.node.replication.disk.DiskLimits;
 import io.quorate.node.testing.Await;
 import io.quorate.node.testing.FreePorts;
 import io.quorate.raft.RaftConfig;

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.testing;
 
-import io.quorate.node.access.AccessGuard;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.cluster.security.AuditEvent;
+import io.quorate.node.cluster.security.Security;
+import io.quorate.node.door.access.AccessGuard;
+import io.quorate.node.door.login.TrustedProxies;
 import io.quorate.node.feature.Feature;
-import io.quorate.node.login.TrustedProxies;
 import io.quorate.node.seam.EventLoop;
-import io.quorate.node.security.AccessChange;
-import io.quorate.node.security.AccessState;
-import io.quorate.node.security.AuditEvent;
-import io.quorate.node.security.Security;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -16,7 +16,7 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Headers;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2HeadersFrame;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2MultiplexHandler;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2StreamChannelBootstrap;
-import io.quorate.node.rpc.NetworkThread;
+import io.quorate.node.protocol.rpc.NetworkThread;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.quorate.sim.check;
 
 import static io.quorate.sim.invariant.Violation.require;
 
-import io.quorate.node.group.MemberId;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;

@@ -4,7 +4,7 @@ package io.quorate.sim.consumer;
 import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.TopicPartition;
-import io.quorate.node.coordinator.GroupSettings;
+import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.machine.SimulatedNode;

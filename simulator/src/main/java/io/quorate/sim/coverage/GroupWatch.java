@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.coverage;
 
-import io.quorate.node.group.MemberId;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Persist;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.EntryId;

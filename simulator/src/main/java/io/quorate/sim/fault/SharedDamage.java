@@ -7,7 +7,7 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
-import io.quorate.node.group.MemberId;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;

@@ -10,7 +10,7 @@ import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.logstore.sim.SimulatedDisk.Operation;
-import io.quorate.node.hosting.GroupDirectories;
+import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.LogEntry;

@@ -3,7 +3,7 @@ package io.quorate.sim.machine;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.node.peer.FrameHeader;
+import io.quorate.node.protocol.peer.FrameHeader;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
 import io.quorate.raft.Prng;

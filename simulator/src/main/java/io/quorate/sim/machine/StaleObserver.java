@@ -2,7 +2,7 @@
 package io.quorate.sim.machine;
 
 import io.quorate.logstore.Damage;
-import io.quorate.node.group.ReplicaObserver;
+import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.invariant.Invariant;

@@ -4,7 +4,7 @@ package io.quorate.sim.model;
 import static io.quorate.sim.invariant.Violation.require;
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.node.group.MemberId;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Membership;
 import io.quorate.raft.Persist;
 import io.quorate.raft.log.EntryId;

@@ -14,7 +14,7 @@ import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
-import io.quorate.node.group.MemberId;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.check.ClusterChecker;

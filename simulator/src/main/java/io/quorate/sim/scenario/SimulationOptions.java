@@ -2,7 +2,7 @@
 package io.quorate.sim.scenario;
 
 import io.quorate.logstore.LogStoreConfig;
-import io.quorate.node.disk.DiskLimits;
+import io.quorate.node.replication.disk.DiskLimits;
 import io.quorate.raft.Prng;
 import io.quorate.raft.RaftConfig;
 import java.util.Set;

@@ -4,14 +4,14 @@ package io.quorate.sim.machine;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Server;
-import io.quorate.node.peer.GrpcTransport;
-import io.quorate.node.port.Port;
-import io.quorate.node.rpc.GrpcServers;
+import io.quorate.node.protocol.peer.GrpcTransport;
+import io.quorate.node.protocol.port.Port;
+import io.quorate.node.protocol.rpc.GrpcServers;
+import io.quorate.node.protocol.tls.NodeTls;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.Transport;
 import io.quorate.node.server.NettyEventLoop;
 import io.quorate.node.server.WorkerThread;
-import io.quorate.node.tls.NodeTls;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import java.io.IOException;

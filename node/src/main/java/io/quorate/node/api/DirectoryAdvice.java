@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.api;
+
+import java.util.List;
+
+/**
+ * Words all advice to give up a data directory, or to readmit a node. {@code AdviceTest} rejects such advice elsewhere.
+ *
+ * <p>No advice destroys anything. A directory may have the only copy of records: its node may have no peers, a topic may
+ * have one replica, and the other replicas may be damaged. Only a healthy cluster proves that there is another copy. So
+ * the directory is moved aside and kept until then. The texts have no full stop, and follow a colon or a semicolon.
+ */
+public final class DirectoryAdvice {
+    /** Stands for the path in a message that does not know it. */
+    public static final String ITS_DIRECTORY = "its data directory";
+
+    /** A sentence for the help of {@code node adopt}. */
+    public static final String INSTEAD_OF_ADOPTING = "If a majority of the nodes still has its own data, move the"
+            + " directory aside instead, start the node, and run quorate node readmit.";
+
+    private static final int NAMES_SHOWN = 5;
+    private static final String DUMP = "`quorate log dump DIR --group ID --records`";
+
+    private DirectoryAdvice() {}
+
+    /**
+     * For a node that has peers and cannot go on with its directory. The node must ask its peers at the next start. It
+     * would found a cluster instead if its configuration named no other node.
+     */
+    public static String startAnew(int node, String directory) {
+        return startAnew(String.valueOf(node), directory);
+    }
+
+    private static String startAnew(String node, String directory) {
+        return "stop node " + node + ", move " + directory + " aside, start the node with all nodes in cluster.nodes"
+                + " and run " + readmit(node) + "; keep the old directory until `quorate cluster status` says healthy,"
+                + " since it may have the only copy of some records";
+    }
+
+    /** For a node without peers that cannot go on with its directory. */
+    public static String withoutPeers(String directory) {
+        return "keep " + directory + ", since no other node has its records: " + DUMP + " prints them";
+    }
+
+    /** For a node that cannot go on with its directory, in a message that does not know whether the node has peers. */
+    public static String withOrWithoutPeers(int node, String directory) {
+        return withOrWithoutPeers(String.valueOf(node), directory);
+    }
+
+    /** The same for a message that does not know its node either. */
+    public static String withOrWithoutPeers() {
+        return withOrWithoutPeers("ID", ITS_DIRECTORY);
+    }
+
+    private static String withOrWithoutPeers(String node, String directory) {
+        return "if the cluster has other nodes, " + startAnew(node, directory) + "; otherwise "
+                + withoutPeers(directory);
+    }
+
+    /**
+     * For a node that runs on an empty or foreign directory. Its own directory may only be misplaced, for example on a
+     * volume that is not mounted. A readmission shuts that directory out for good.
+     */
+    public static String afterLostDisk(int node) {
+        return "if its own data directory still exists, put that back; otherwise " + readmit(String.valueOf(node))
+                + " makes it a new member";
+    }
+
+    /** For a node with peers whose directory goes on without its journal. */
+    public static String afterLostJournal(int node) {
+        return "start node " + node + " and run " + readmit(String.valueOf(node));
+    }
+
+    /**
+     * Names the partitions that no other node can give back to a node. Append it to other advice.
+     *
+     * @return empty if there are none; otherwise it starts with a semicolon
+     */
+    public static String onlyCopies(int node, List<String> partitions) {
+        if (partitions.isEmpty()) {
+            return "";
+        }
+        int shown = Math.min(partitions.size(), NAMES_SHOWN);
+        return "; only the old directory of node " + node + " has the records of "
+                + String.join(", ", partitions.subList(0, shown))
+                + (partitions.size() > shown ? " and " + (partitions.size() - shown) + " more" : "")
+                + ", and a new member does not get them: " + DUMP + " prints them";
+    }
+
+    /** Whether a message has advice of this class to readmit a node. */
+    public static boolean isIn(String message) {
+        return message.contains("node readmit");
+    }
+
+    private static String readmit(String node) {
+        return "`quorate node readmit " + node + "`";
+    }
+}

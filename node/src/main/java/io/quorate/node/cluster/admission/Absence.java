@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.admission;
+
+import io.quorate.node.api.DirectoryAdvice;
+import java.util.List;
+
+/** The reason why a running node is not admitted. */
+public enum Absence {
+    /** The node asks for admission with a new or wiped disk. */
+    EMPTY_DISK,
+    COPY,
+    OUTDATED,
+    STRANGER;
+
+    /**
+     * Returns a message with the problem and its cure; empty if the node's state in the cluster already explains it.
+     *
+     * @param onlyCopies the partitions that have no replica on another node
+     */
+    public String trouble(int node, List<String> onlyCopies) {
+        String anew = DirectoryAdvice.startAnew(node, DirectoryAdvice.ITS_DIRECTORY);
+        String atStake = DirectoryAdvice.onlyCopies(node, onlyCopies);
+        return switch (this) {
+            case EMPTY_DISK ->
+                onlyCopies.isEmpty()
+                        ? ""
+                        : "node " + node + " has lost its disk: " + DirectoryAdvice.afterLostDisk(node) + atStake;
+            case COPY ->
+                "node " + node + " has a copy of its data directory and is not admitted until the copy is known to be"
+                        + " the newest";
+            case OUTDATED ->
+                "node " + node + " has an older state of its data directory than its peers saw, perhaps from a backup: "
+                        + anew + atStake;
+            case STRANGER ->
+                "node " + node + " has an unknown data directory, perhaps from an earlier cluster: put its own"
+                        + " directory back, or " + anew + atStake;
+        };
+    }
+}

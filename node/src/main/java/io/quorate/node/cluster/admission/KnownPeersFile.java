@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.admission;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.quorate.internal.v1.KnownNode;
+import io.quorate.internal.v1.SeenStamp;
+import io.quorate.internal.v1.SeenStamps;
+import io.quorate.logstore.CorruptLogException;
+import io.quorate.logstore.MirroredFile;
+import io.quorate.logstore.Stamp;
+import io.quorate.logstore.StorageException;
+import io.quorate.logstore.io.Disk;
+import io.quorate.logstore.io.DiskFile;
+import io.quorate.logstore.io.DurableFile;
+import io.quorate.node.api.DirectoryAdvice;
+import io.quorate.raft.log.NodeId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+
+/**
+ * Stores {@link KnownPeers} in two files of the data directory. Blocks; one call at a time.
+ *
+ * <p>{@value #SEEN} holds the stamps of the peers. A peer gets a new stamp at each start and is not trusted until the
+ * stamp is stored. This file is overwritten in place, so that a full disk does not shut out a peer.
+ *
+ * <p>{@value #NAME} holds everything else. It is replaced by renaming a forced temporary file, so a crash leaves either
+ * the old or the new version. Its layout is:
+ *
+ * <pre>
+ *   0  8  magic "QRTMEMB\n"
+ *   8  4  length of the body in bytes
+ *  12  4  CRC32C of the body
+ *  16     body: quorate.internal.v1.KnownPeers
+ * </pre>
+ */
+public final class KnownPeersFile {
+    static final String NAME = "MEMBERS";
+    static final long MAGIC = 0x5152544D454D420AL;
+    static final int HEADER_BYTES = 16;
+    static final String SEEN = "SEEN";
+    static final long SEEN_MAGIC = 0x515254534545_4E0AL;
+
+    private static final int MAX_BODY_BYTES = 1 << 20;
+    /** Enough for the stamps of {@link KnownPeers#MAX_NODES} peers. */
+    private static final int MAX_SEEN_BYTES = 16_000;
+
+    private final Disk disk;
+    private final Path directory;
+    private final MirroredFile seen;
+    private byte[] writtenMembers = {};
+    private byte[] writtenSeen = {};
+
+    /** @param directory the node's data directory, which must exist */
+    public KnownPeersFile(Disk disk, Path directory) {
+        this.disk = disk;
+        this.directory = directory;
+        this.seen = new MirroredFile(disk, directory.resolve(SEEN), SEEN_MAGIC, MAX_SEEN_BYTES);
+    }
+
+    /**
+     * Reads both files. Returns empty if they were never written.
+     *
+     * @throws CorruptLogException if a file is damaged; a node that has forgotten its peers must not vote
+     * @throws StorageException if a file cannot be read
+     */
+    public Optional<KnownPeers> read() {
+        Path path = directory.resolve(NAME);
+        try {
+            if (!disk.exists(path)) {
+                return Optional.empty();
+            }
+            try (DiskFile file = disk.open(path)) {
+                KnownPeers members = decode(path, file);
+                writtenMembers = encode(members);
+                return Optional.of(withSeen(members));
+            }
+        } catch (IOException e) {
+            throw StorageException.of(path, "cannot be read", e);
+        }
+    }
+
+    private KnownPeers withSeen(KnownPeers members) {
+        KnownPeers peers = members;
+        for (SeenStamp noted : readSeen().getNodesList()) {
+            NodeId node = new NodeId(noted.getNodeId());
+            Stamp stamp = new Stamp(
+                    noted.getStamp().getStart(),
+                    noted.getStamp().getRandom(),
+                    noted.getStamp().getRenewal());
+            Optional<KnownPeers.Known> known = peers.node(node);
+            if (known.isPresent()) {
+                peers = peers.with(node, known.get().seenOn(noted.getIncarnation(), stamp));
+            }
+        }
+        return peers;
+    }
+
+    private SeenStamps readSeen() {
+        try {
+            Optional<byte[]> body = seen.read();
+            return body.isPresent() ? SeenStamps.parseFrom(body.get()) : SeenStamps.getDefaultInstance();
+        } catch (CorruptLogException | InvalidProtocolBufferException damaged) {
+            throw damaged(directory.resolve(SEEN));
+        }
+    }
+
+    /**
+     * Forgets the stamps of all peers, so that the next stamp from each of them is accepted.
+     *
+     * @throws StorageException if the disk fails
+     */
+    void forgetSeen() {
+        seen.write(SeenStamps.getDefaultInstance().toByteArray());
+        writtenSeen = new byte[0];
+    }
+
+    /**
+     * Writes the changed files durably. If only stamps have changed, it needs no free disk space.
+     *
+     * @throws StorageException if the disk fails
+     */
+    public void write(KnownPeers peers) {
+        byte[] members = encode(peers);
+        if (!Arrays.equals(members, writtenMembers)) {
+            replaceMembers(members);
+            writtenMembers = members;
+        }
+        byte[] stamps = encodeSeen(peers);
+        if (!Arrays.equals(stamps, writtenSeen)) {
+            seen.write(stamps);
+            writtenSeen = stamps;
+        }
+    }
+
+    private void replaceMembers(byte[] body) {
+        Path path = directory.resolve(NAME);
+        try {
+            DurableFile.replace(
+                    disk,
+                    path,
+                    ByteBuffer.allocate(HEADER_BYTES + body.length)
+                            .putLong(MAGIC)
+                            .putInt(body.length)
+                            .putInt(checksum(body))
+                            .put(body)
+                            .flip());
+        } catch (IOException e) {
+            throw StorageException.of(path, "cannot be written", e);
+        }
+    }
+
+    private static byte[] encodeSeen(KnownPeers peers) {
+        SeenStamps.Builder body = SeenStamps.newBuilder();
+        peers.nodes().forEach((node, known) -> {
+            addSeen(body, node, known);
+            if (known.earlier().isPresent()) {
+                addSeen(body, node, known.certain());
+            }
+        });
+        return body.build().toByteArray();
+    }
+
+    private static void addSeen(SeenStamps.Builder body, NodeId node, KnownPeers.Known known) {
+        known.seen().ifPresent(stamp -> body.addNodesBuilder()
+                .setNodeId(node.value())
+                .setIncarnation(known.incarnation())
+                .getStampBuilder()
+                .setStart(stamp.start())
+                .setRandom(stamp.random())
+                .setRenewal(stamp.renewal()));
+    }
+
+    private static byte[] encode(KnownPeers peers) {
+        io.quorate.internal.v1.KnownPeers.Builder body = io.quorate.internal.v1.KnownPeers.newBuilder();
+        peers.admission().ifPresent(body::setAdmission);
+        peers.founders().forEach(founder -> body.addFounders(founder.value()));
+        peers.outsiders().forEach(outsider -> body.addOutsiders(outsider.value()));
+        peers.nodes()
+                .forEach((node, known) -> body.addNodes(KnownNode.newBuilder()
+                        .setNodeId(node.value())
+                        .setAdmission(known.admission())
+                        .setIncarnation(known.incarnation())
+                        .setPeerAddress(known.peerAddress())
+                        .setRemoved(known.removed())
+                        .setEarlierAdmission(known.earlier()
+                                .map(KnownPeers.Earlier::admission)
+                                .orElse(0))
+                        .setEarlierIncarnation(known.earlier()
+                                .map(KnownPeers.Earlier::incarnation)
+                                .orElse(0L))));
+        return body.build().toByteArray();
+    }
+
+    private static KnownPeers decode(Path path, DiskFile file) throws IOException {
+        ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+        if (file.read(header, 0) < HEADER_BYTES || header.getLong(0) != MAGIC) {
+            throw damaged(path);
+        }
+        int length = header.getInt(8);
+        if (length < 0 || length > MAX_BODY_BYTES || file.size() != HEADER_BYTES + (long) length) {
+            throw damaged(path);
+        }
+        ByteBuffer body = ByteBuffer.allocate(length);
+        if (file.read(body, HEADER_BYTES) < length || checksum(body.array()) != header.getInt(12)) {
+            throw damaged(path);
+        }
+        try {
+            return peers(io.quorate.internal.v1.KnownPeers.parseFrom(body.array()));
+        } catch (InvalidProtocolBufferException | IllegalArgumentException malformed) {
+            throw damaged(path);
+        }
+    }
+
+    private static KnownPeers peers(io.quorate.internal.v1.KnownPeers body) {
+        List<NodeId> founders = new ArrayList<>();
+        body.getFoundersList().forEach(founder -> founders.add(new NodeId(founder)));
+        TreeMap<NodeId, KnownPeers.Known> nodes = new TreeMap<>();
+        for (KnownNode node : body.getNodesList()) {
+            nodes.put(
+                    new NodeId(node.getNodeId()),
+                    new KnownPeers.Known(
+                            node.getAdmission(),
+                            node.getIncarnation(),
+                            node.getPeerAddress(),
+                            node.getRemoved(),
+                            Optional.empty(),
+                            Optional.of(new KnownPeers.Earlier(
+                                            node.getEarlierAdmission(), node.getEarlierIncarnation(), Optional.empty()))
+                                    .filter(earlier -> earlier.incarnation() != 0)));
+        }
+        return new KnownPeers(
+                body.hasAdmission() ? OptionalInt.of(body.getAdmission()) : OptionalInt.empty(),
+                founders,
+                nodes,
+                body.getOutsidersList().stream().map(NodeId::new).toList());
+    }
+
+    private static int checksum(byte[] bytes) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes);
+        return (int) crc.getValue();
+    }
+
+    private static CorruptLogException damaged(Path path) {
+        return new CorruptLogException(
+                path, 0, 0, "the file of known peers is damaged; " + DirectoryAdvice.withOrWithoutPeers());
+    }
+}

@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator;
+
+import io.quorate.node.api.GroupMembers.Hello;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.coordinator.state.Command;
+import io.quorate.node.cluster.coordinator.state.Effect;
+import io.quorate.node.cluster.coordinator.state.Group;
+import io.quorate.node.cluster.coordinator.state.GroupRefusals;
+import io.quorate.node.cluster.coordinator.state.GroupStateMachine;
+import io.quorate.node.cluster.coordinator.state.Member;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.seam.EventLoop;
+import io.quorate.raft.log.EntryId;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Serves the groups of one partition of the internal topic, for one term of its leader. It decides from the applied
+ * state and proposes the result as a command. Sessions and plans are not replicated: the next coordinator gives every
+ * member a full session, and plans anew. Event loop only.
+ */
+public final class Coordinator {
+    /** The longest time between two checks of the sessions. Heartbeats are confirmed together at each check. */
+    private static final long SWEEP_MILLIS = 250;
+
+    /** After a longer pause of this process, heartbeats still wait in the sockets. Silence then proves nothing. */
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final Replica replica;
+    private final EventLoop loop;
+    private final GroupStateMachine machine;
+    private final TopicCatalog catalog;
+    private final GroupSettings settings;
+    private final CommandLog log;
+    private final Expiry expiry;
+    private final GroupJournal journal;
+    private final GroupReports reports;
+    private final AssignmentPlan.Room room = new AssignmentPlan.Room();
+
+    /** The groups that have members, by name. */
+    private final SortedMap<String, LiveGroup> live = new TreeMap<>();
+
+    private long followedVersion = -1;
+    private boolean sweeping;
+    private boolean stopped;
+
+    Coordinator(Replica replica, GroupStateMachine machine, TopicCatalog catalog, GroupSettings settings) {
+        this.replica = replica;
+        this.loop = replica.context().loop();
+        this.machine = machine;
+        this.catalog = catalog;
+        this.settings = settings;
+        this.log = new CommandLog(replica, machine::restatement);
+        this.expiry = new Expiry(replica.context().time(), settings, log);
+        this.journal =
+                new GroupJournal(replica.name().groupId(), replica.context().observer());
+        this.reports = new GroupReports(replica, machine, catalog, expiry, live);
+    }
+
+    // ---- requests
+
+    /** Answers when the command is committed and applied. */
+    public void submit(Command command, Consumer<Result<Effect>> answer) {
+        replica.run(() -> log.submit(command, answer));
+    }
+
+    /** Answers from a state that has every change that was acknowledged before this call. */
+    public <T> void read(Function<GroupReports, Result<T>> query, Consumer<Result<T>> answer) {
+        log.confirm(() -> answer.accept(query.apply(reports)), refusal -> answer.accept(new Result.Refused<>(refusal)));
+    }
+
+    /** Describes the groups without asking a majority, for metrics. */
+    public GroupReports unconfirmed() {
+        return reports;
+    }
+
+    /** Counts a fetch of offsets as a use of the group. */
+    public void noteFetch(String group) {
+        machine.group(group).ifPresent(expiry::noteFetch);
+    }
+
+    /**
+     * Connects a stream to its member, which it first adds unless the member resumes. Either way a majority confirms
+     * this leader after the hello has arrived, so the first update may grant a lease.
+     */
+    public void join(Command.Join join, Hello hello, MemberStream stream, Consumer<Result<Boolean>> answer) {
+        String group = join.group();
+        Member.Profile member = join.member();
+        if (hello.resume()) {
+            read(confirmed -> connect(group, member, hello.handingOver(), stream), answer);
+            return;
+        }
+        SortedSet<String> newTopics = new TreeSet<>(member.topics());
+        if (live.containsKey(group)) {
+            newTopics.removeAll(live.get(group).plan().topics());
+        }
+        int partitions = newTopics.stream()
+                .mapToInt(topic -> catalog.partitionsOf(topic).size())
+                .sum();
+        room.whyNot(group, partitions)
+                .ifPresentOrElse(
+                        full -> answer.accept(new Result.Refused<>(full)),
+                        () -> submit(
+                                join,
+                                joined -> answer.accept(
+                                        joined.flatMap(effect -> connect(group, member, false, stream)))));
+    }
+
+    private Result<Boolean> connect(String name, Member.Profile member, boolean handingOver, MemberStream stream) {
+        if (stopped || !log.leads()) {
+            return new Result.Refused<>(log.moved());
+        }
+        LiveGroup group = live.get(name);
+        return group == null
+                ? new Result.Refused<>(GroupRefusals.unknownMember(name, member.id()))
+                : group.connect(member, handingOver, stream);
+    }
+
+    // ---- changes of the state
+
+    void onResults(EntryId entry, List<Result<Effect>> results) {
+        log.onResults(entry, results);
+    }
+
+    void onApplied() {
+        SortedSet<String> changed = new TreeSet<>();
+        for (CommandLog.Applied applied : log.unanswered()) {
+            if (applied.result() instanceof Result.Ok<Effect> effect) {
+                journal.record(applied.command(), effect.value());
+                if (effect.value().changed()) {
+                    changed.add(applied.command().group());
+                }
+            }
+        }
+        // Sessions come first, because the answer to a join needs the session of the new member.
+        changed.forEach(this::refresh);
+        log.answer();
+    }
+
+    private void refresh(String name) {
+        Optional<Group> state =
+                machine.group(name).filter(group -> !group.members().isEmpty());
+        if (state.isPresent()) {
+            live.computeIfAbsent(name, absent -> begin(state.get())).refresh(state.get());
+            scheduleSweep();
+        } else if (live.containsKey(name)) {
+            live.remove(name).end(member -> GroupRefusals.unknownMember(name, member));
+        }
+    }
+
+    private LiveGroup begin(Group group) {
+        return new LiveGroup(
+                group, log, loop.clock(), catalog, new AssignmentPlan(catalog, room), settings.patienceMillis());
+    }
+
+    /** Assigns new partitions and forgets deleted ones. Call it at the start, and when the registry has changed. */
+    void followTopics() {
+        if (followedVersion == catalog.version()) {
+            return;
+        }
+        followedVersion = catalog.version();
+        for (Group group : machine.groups()) {
+            List<Long> deleted =
+                    group.partitions().stream().filter(catalog::isDeleted).toList();
+            if (!deleted.isEmpty()) {
+                // The next housekeeping looks again: this command may fail, and a commit may have been on its way.
+                log.submit(new Command.Forget(group.name(), deleted), result -> followedVersion = -1);
+            }
+            refresh(group.name());
+        }
+    }
+
+    // ---- time
+
+    private void scheduleSweep() {
+        if (sweeping || live.isEmpty()) {
+            return;
+        }
+        sweeping = true;
+        long periodNanos = TimeUnit.MILLISECONDS.toNanos(Math.min(SWEEP_MILLIS, settings.minSessionMillis() / 4));
+        long scheduledNanos = loop.clock().nanoTime();
+        // All coordinators of a node sweep at the same moments, so their messages share frames and system calls.
+        loop.schedule(periodNanos - Math.floorMod(scheduledNanos, periodNanos), () -> {
+            sweeping = false;
+            long now = loop.clock().nanoTime();
+            List.copyOf(live.values()).forEach(group -> group.sweep(now, now - scheduledNanos > PAUSE_NANOS));
+            scheduleSweep();
+        });
+    }
+
+    void housekeep() {
+        journal.renewAllowance();
+        followTopics();
+        expiry.check(machine.groups());
+    }
+
+    /** Ends all streams and requests, because this node does not lead any more. The members keep their leases. */
+    void stop() {
+        stopped = true;
+        live.values().forEach(group -> group.end(member -> log.moved()));
+        live.clear();
+        log.abandon();
+    }
+}

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator;
+
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.cluster.coordinator.state.Command;
+import io.quorate.node.cluster.coordinator.state.Group;
+import io.quorate.node.time.ClusterClock;
+import java.util.Collection;
+import java.util.Optional;
+
+/**
+ * Deletes the groups that have had no member and no use for a long time. A wrong clock deletes nothing: a use is dated
+ * only while the clocks agree, and its age is measured with the lower bound of the cluster's time. Event loop only.
+ */
+final class Expiry {
+    /** More groups at once would exceed the rate at which the flight recorder takes their events. */
+    private static final int MAX_AT_ONCE = 25;
+
+    private final ClusterClock time;
+    private final GroupSettings settings;
+    private final CommandLog log;
+
+    Expiry(ClusterClock time, GroupSettings settings, CommandLog log) {
+        this.time = time;
+        this.settings = settings;
+        this.log = log;
+    }
+
+    /** Whether a majority of the clocks is heard, agrees, and has not just leapt. */
+    static boolean isSure(ClusterClock time) {
+        ClusterView.ClockView clock = time.view();
+        return time.earliestMillis() > 0 && clock.undecidedMillis() == 0 && clock.leapMillis() == 0;
+    }
+
+    /** Returns the time from which the group may expire; 0 while it has members. */
+    long dueMillis(Group group) {
+        if (!group.members().isEmpty()) {
+            return 0;
+        }
+        return (isDated(group) ? group.usedMillis() : time.millis()) + settings.expiryMillis();
+    }
+
+    private boolean isDated(Group group) {
+        return group.usedMillis() != 0 && group.usedMillis() <= time.millis() + ClusterClock.FUTURE_MILLIS;
+    }
+
+    /** A consumer without members may only fetch for weeks, while its topic is quiet. It must not lose its place. */
+    void noteFetch(Group group) {
+        if (group.members().isEmpty()
+                && isDated(group)
+                && time.millis() - group.usedMillis() >= settings.noteFetchMillis()) {
+            log.submit(new Command.Touch(group.name()), result -> {});
+        }
+    }
+
+    /** A command that fails is decided again at the next check. */
+    void check(Collection<Group> groups) {
+        groups.stream()
+                .filter(group -> group.members().isEmpty())
+                .flatMap(group -> decide(group).stream())
+                .limit(MAX_AT_ONCE)
+                .forEach(command -> log.submit(command, result -> {}));
+    }
+
+    private Optional<Command> decide(Group group) {
+        if (!isDated(group)) {
+            return isSure(time) ? Optional.of(new Command.Touch(group.name())) : Optional.empty();
+        }
+        return time.earliestMillis() >= dueMillis(group)
+                ? Optional.of(new Command.Expire(group.name(), group.usedMillis()))
+                : Optional.empty();
+    }
+}

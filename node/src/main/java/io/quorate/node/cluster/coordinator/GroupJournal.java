@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator;
+
+import io.quorate.node.api.EventKind;
+import io.quorate.node.cluster.coordinator.state.Command;
+import io.quorate.node.cluster.coordinator.state.Effect;
+import io.quorate.node.replication.group.ReplicaObserver;
+import java.time.Instant;
+
+/** Reports the applied commands of a coordinator as events and metrics. Event loop only. */
+final class GroupJournal {
+    /** Events about members between two housekeepings. A starting fleet must not crowd out the node's other events. */
+    private static final int MEMBER_EVENTS = 25;
+
+    private final long groupId;
+    private final ReplicaObserver observer;
+    private int memberEvents;
+
+    /** @param groupId the coordinator's Raft group */
+    GroupJournal(long groupId, ReplicaObserver observer) {
+        this.groupId = groupId;
+        this.observer = observer;
+    }
+
+    void record(Command command, Effect effect) {
+        if (command instanceof Command.Commit commit) {
+            observer.onOffsetsCommitted(commit.offsets().size());
+        } else if (effect.changed()) {
+            recordChange(command, "group \"" + command.group() + "\"");
+        }
+    }
+
+    private void recordChange(Command command, String group) {
+        if (command instanceof Command.Assign assign) {
+            observer.onRebalanced(assign.grants().size());
+        } else if (command instanceof Command.Join join) {
+            recordMember(EventKind.GROUP_MEMBER_JOINED, join.member().id() + " joined " + group);
+        } else if (command instanceof Command.Leave leave) {
+            recordMember(EventKind.GROUP_MEMBER_LEFT, leave.member() + departure(leave.cause(), group));
+        } else if (command instanceof Command.Reset) {
+            observer.onGroupEvent(groupId, EventKind.GROUP_RESET, "the offsets of " + group + " were reset");
+        } else if (command instanceof Command.DeleteOffsets delete) {
+            String topics = delete.topics().size() == 1
+                    ? "topic \"" + delete.topics().get(0) + "\""
+                    : delete.topics().size() + " topics";
+            observer.onGroupEvent(
+                    groupId, EventKind.GROUP_RESET, "the offsets of " + group + " in " + topics + " were deleted");
+        } else if (command instanceof Command.Delete) {
+            observer.onGroupEvent(groupId, EventKind.GROUP_DELETED, group + " was deleted with its offsets");
+        } else if (command instanceof Command.Expire expire) {
+            observer.onGroupEvent(
+                    groupId,
+                    EventKind.GROUP_EXPIRED,
+                    group + " was last used at " + Instant.ofEpochSecond(expire.usedMillis() / 1_000));
+        }
+    }
+
+    private static String departure(Command.Cause cause, String group) {
+        return switch (cause) {
+            case LEFT -> " left " + group;
+            case RESTARTS -> " left " + group + " to restart";
+            case SILENT -> " was removed from " + group + ", because its session ran out";
+            case STUCK -> " was removed from " + group + ", because it did not give up a partition in time";
+        };
+    }
+
+    private void recordMember(EventKind kind, String detail) {
+        memberEvents++;
+        if (memberEvents <= MEMBER_EVENTS) {
+            observer.onGroupEvent(groupId, kind, "member " + detail);
+        }
+    }
+
+    void renewAllowance() {
+        if (memberEvents > MEMBER_EVENTS) {
+            observer.onGroupEvent(
+                    groupId,
+                    EventKind.EVENTS_DROPPED,
+                    (memberEvents - MEMBER_EVENTS) + " more members joined or left their groups");
+        }
+        memberEvents = 0;
+    }
+}

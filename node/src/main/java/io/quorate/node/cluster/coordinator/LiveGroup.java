@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator;
+
+import io.quorate.node.api.GroupDescription.Kind;
+import io.quorate.node.api.GroupMembers.Assigned;
+import io.quorate.node.api.GroupMembers.Assignment;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.coordinator.state.Command;
+import io.quorate.node.cluster.coordinator.state.Effect;
+import io.quorate.node.cluster.coordinator.state.Group;
+import io.quorate.node.cluster.coordinator.state.Group.Ownership;
+import io.quorate.node.cluster.coordinator.state.Group.StoredOffset;
+import io.quorate.node.cluster.coordinator.state.GroupRefusals;
+import io.quorate.node.cluster.coordinator.state.Member;
+import io.quorate.node.seam.Clock;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * A group with members, on its coordinator. It keeps a session for each member, carries out the {@link AssignmentPlan},
+ * and tells the members about their partitions. Event loop only.
+ */
+final class LiveGroup {
+    private final CommandLog log;
+    private final Clock clock;
+    private final TopicCatalog catalog;
+    private final AssignmentPlan plan;
+    private final SortedMap<String, MemberSession> sessions = new TreeMap<>();
+
+    /** A fleet that starts together gets one assignment, and not one for each member. */
+    private final long patientUntilNanos;
+
+    private Group group;
+    private boolean assigning;
+    private boolean ended;
+
+    LiveGroup(Group group, CommandLog log, Clock clock, TopicCatalog catalog, AssignmentPlan plan, int patienceMillis) {
+        this.group = group;
+        this.log = log;
+        this.clock = clock;
+        this.catalog = catalog;
+        this.plan = plan;
+        this.patientUntilNanos =
+                clock.nanoTime() + (group.owners().isEmpty() ? TimeUnit.MILLISECONDS.toNanos(patienceMillis) : 0);
+    }
+
+    AssignmentPlan plan() {
+        return plan;
+    }
+
+    Collection<MemberSession> sessions() {
+        return sessions.values();
+    }
+
+    /** Follows a change of the applied state or of the topics. */
+    void refresh(Group applied) {
+        group = applied;
+        for (MemberSession session : List.copyOf(sessions.values())) {
+            Member before = session.member();
+            Member now = group.members().get(before.id());
+            if (!before.equals(now)) {
+                session.disconnect(GroupRefusals.gone(group, before.profile()));
+                plan.invalidate();
+                if (now != null && now.joinedIn() == before.joinedIn()) {
+                    session.become(now);
+                } else {
+                    sessions.remove(before.id());
+                }
+            }
+        }
+        for (Member member : group.members().values()) {
+            if (!sessions.containsKey(member.id())) {
+                sessions.put(member.id(), new MemberSession(group.name(), member, log, clock));
+                plan.invalidate();
+            }
+        }
+        advance();
+    }
+
+    Result<Boolean> connect(Member.Profile profile, boolean handingOver, MemberStream stream) {
+        MemberSession session = sessions.get(profile.id());
+        if (session == null || !session.mayHaveLease(handingOver)) {
+            return new Result.Refused<>(GroupRefusals.gone(group, profile));
+        }
+        if (!session.member().profile().equals(profile)) {
+            return new Result.Refused<>(GroupRefusals.otherProfile(group.name(), profile.id()));
+        }
+        session.connect(stream, assignmentOf(session));
+        return new Result.Ok<>(true);
+    }
+
+    /** @param paused whether this process has been standing still since the last sweep */
+    void sweep(long nowNanos, boolean paused) {
+        for (MemberSession session : sessions.values()) {
+            session.sweep(nowNanos, paused);
+        }
+        if (!plan.isReached()) {
+            advance();
+        }
+    }
+
+    /** Proposes the next step of the plan, and tells each member whose partitions have changed. */
+    private void advance() {
+        if (ended || !log.leads() || group.kind() != Kind.MANAGED) {
+            return;
+        }
+        Optional<Command.Assign> step = plan.nextStep(group);
+        if (step.isPresent() && !assigning && clock.nanoTime() - patientUntilNanos >= 0) {
+            assigning = true;
+            log.submit(step.get(), this::onAssigned);
+        }
+        Map<String, SortedMap<Long, Ownership>> owned = new TreeMap<>();
+        group.owners().forEach((partition, owner) -> owned.computeIfAbsent(owner.member(), member -> new TreeMap<>())
+                .put(partition, owner));
+        sessions.forEach((member, session) -> {
+            if (session.update(owned.getOrDefault(member, Collections.emptySortedMap()), plan.isAwaitedBy(member))) {
+                session.tell(assignmentOf(session));
+            }
+        });
+    }
+
+    /** After a shortage the next sweep tries again. An immediate retry would only fail again. */
+    private void onAssigned(Result<Effect> result) {
+        assigning = false;
+        if (!(result instanceof Result.Refused<Effect> refused)
+                || refused.refusal().reason() == Reason.CHANGE_REFUSED) {
+            advance();
+        }
+    }
+
+    private Assignment assignmentOf(MemberSession session) {
+        List<Assigned> partitions = new ArrayList<>();
+        List<Long> handover = new ArrayList<>();
+        session.owned().forEach((partition, owner) -> {
+            Optional<TopicPartition> name = catalog.name(partition);
+            if (name.isPresent() && !owner.isRevoked()) {
+                partitions.add(assigned(name.get(), owner));
+            } else if (!catalog.isDeleted(partition)) {
+                handover.add(partition);
+            }
+        });
+        return new Assignment(
+                group.generation(),
+                partitions,
+                plan.isAwaitedBy(session.member().id()),
+                handover);
+    }
+
+    private Assigned assigned(TopicPartition partition, Ownership owner) {
+        StoredOffset stored = group.offsets().get(partition.groupId());
+        return stored == null
+                ? new Assigned(partition, owner.grantedIn(), OptionalLong.empty(), "")
+                : new Assigned(partition, owner.grantedIn(), OptionalLong.of(stored.offset()), stored.text());
+    }
+
+    /** @param why returns the refusal that ends the stream of a member */
+    void end(Function<String, Refusal> why) {
+        ended = true;
+        plan.discard();
+        sessions.forEach((member, session) -> session.disconnect(why.apply(member)));
+    }
+}

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator.routing;
+
+import io.quorate.node.api.FoundOffset;
+import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.GroupDescription.Summary;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.coordinator.Coordinator;
+import io.quorate.node.cluster.coordinator.CoordinatorReplica;
+import io.quorate.node.cluster.coordinator.GroupSettings;
+import io.quorate.node.cluster.coordinator.TopicCatalog;
+import io.quorate.node.cluster.metadata.MetadataService;
+import io.quorate.node.cluster.metadata.Outcome;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.hosting.LocalReplicas;
+import io.quorate.node.replication.partition.PartitionReplica;
+import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.raft.Membership;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** Finds the coordinators on this node, and answers the questions for the groups that it leads. Event loop only. */
+final class LocalLeaders implements Inquiry.Desk {
+    private final ReplicaContext node;
+    private final MetadataService metadata;
+    private final LocalReplicas replicas;
+    private final TopicCatalog catalog;
+    private final GroupSettings settings;
+
+    LocalLeaders(
+            ReplicaContext node,
+            MetadataService metadata,
+            LocalReplicas replicas,
+            TopicCatalog catalog,
+            GroupSettings settings) {
+        this.node = node;
+        this.metadata = metadata;
+        this.replicas = replicas;
+        this.catalog = catalog;
+        this.settings = settings;
+    }
+
+    static GroupName nameOf(TopicPartition partition) {
+        return new GroupName(partition.groupId(), partition.topic(), partition.partition());
+    }
+
+    /** Returns the partitions of the internal topic; none if this node does not know the topic. */
+    List<TopicPartition> partitions() {
+        return metadata.registry().topic(GroupApi.TOPIC).isEmpty() ? List.of() : catalog.partitionsOf(GroupApi.TOPIC);
+    }
+
+    /** Returns this node's open replicas of the internal topic. */
+    List<CoordinatorReplica> replicas() {
+        return partitions().stream()
+                .flatMap(partition -> replica(partition).stream())
+                .toList();
+    }
+
+    private Optional<CoordinatorReplica> replica(TopicPartition partition) {
+        return replicas.hosted(partition.groupId()).map(CoordinatorReplica.class::cast);
+    }
+
+    /** Returns the coordinator of a partition of the internal topic, or says where it is. */
+    Result<Coordinator> coordinator(TopicPartition partition) {
+        return replica(partition).map(CoordinatorReplica::coordinator).orElseGet(() -> metadata.registry()
+                .findPartition(partition)
+                .flatMap(state -> new Result.Refused<>(
+                        node.locator().elsewhere(nameOf(partition), new Membership(state.target())))));
+    }
+
+    @Override
+    public void createTopic(Consumer<Result<Boolean>> answer) {
+        metadata.createGroupsTopic(
+                settings.partitions(),
+                outcome -> answer.accept(
+                        outcome instanceof Outcome.Refused refused
+                                ? notCreated(refused.refusal())
+                                : new Result.Ok<>(true)));
+    }
+
+    private static Result<Boolean> notCreated(Refusal why) {
+        return switch (why.reason()) {
+            case TOPIC_EXISTS, LEADERSHIP_LOST -> new Result.Ok<>(false);
+            case INVALID_ARGUMENT, CHANGE_REFUSED ->
+                new Result.Refused<>(Refusal.of(
+                        Reason.LIMIT_REACHED,
+                        "consumer groups need the internal topic " + GroupApi.TOPIC + ", but " + why.message()));
+            default -> new Result.Refused<>(why);
+        };
+    }
+
+    @Override
+    public void listGroups(int partition, Consumer<Result<List<Summary>>> answer) {
+        if (partition >= partitions().size()) {
+            answer.accept(
+                    Attempts.later("node " + node.self().value() + " has not heard of " + GroupApi.TOPIC + " yet"));
+        } else {
+            coordinator(partitions().get(partition))
+                    .orRefuse(
+                            answer,
+                            coordinator -> coordinator.read(reports -> new Result.Ok<>(reports.list()), answer));
+        }
+    }
+
+    @Override
+    public void findOffsets(Inquiry.FindOffsets question, Consumer<Result<Map<Long, FoundOffset>>> answer) {
+        ReadConsistency consistency = question.confirmed() ? ReadConsistency.LEADER : ReadConsistency.LOCAL;
+        Map<Long, FoundOffset> found = new TreeMap<>();
+        Gather.<Inquiry.Place, Result<FoundOffset>>all(
+                question.places(),
+                (place, done) -> find(place, consistency, result -> {
+                    result.ifOkOrElse(offset -> found.put(place.partition(), offset), leftOut -> {});
+                    done.accept(result);
+                }),
+                all -> answer.accept(new Result.Ok<>(found)));
+    }
+
+    private void find(Inquiry.Place place, ReadConsistency consistency, Consumer<Result<FoundOffset>> answer) {
+        Result<PartitionReplica> replica = catalog.name(place.partition())
+                .map(LocalLeaders::nameOf)
+                .filter(name -> !name.isCoordinator())
+                .map(replicas::find)
+                .orElseGet(() -> Attempts.later("this node does not know the partition"));
+        replica.orRefuse(
+                answer,
+                found -> found.run(partition -> {
+                    if (place.timeMillis() == Inquiry.Place.END) {
+                        partition.tail(
+                                consistency,
+                                tail -> answer.accept(
+                                        tail.map(marks -> new FoundOffset(marks.highWatermark(), marks))));
+                    } else {
+                        partition.findOffset(place.timeMillis(), consistency, answer);
+                    }
+                }));
+    }
+}

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator.routing;
+
+import io.quorate.node.api.GroupMembers;
+import io.quorate.node.api.GroupOffsets;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.coordinator.GroupSettings;
+import io.quorate.node.cluster.coordinator.state.Member;
+import io.quorate.node.cluster.metadata.MetadataLimits;
+import io.quorate.node.cluster.metadata.TopicName;
+import io.quorate.raft.log.Payload;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/** Checks the names and sizes in requests about groups. Each check returns the refusal for an invalid request. */
+final class RequestChecks {
+    private static final int MAX_MEMBER_ID_LENGTH = 64;
+    private static final int MAX_CLIENT_LENGTH = 200;
+    private static final int MAX_TOPICS = 100;
+    private static final int MAX_FORMER_IDS = 8;
+    private static final int MAX_TEXT_BYTES = 4_096;
+    private static final int MAX_TEXT_BYTES_OF_COMMIT = 256 << 10;
+    private static final int DEFAULT_SESSION_MILLIS = 10_000;
+    private static final int MAX_SESSION_MILLIS = 1_800_000;
+    private static final int DEFAULT_RELEASE_MILLIS = 60_000;
+    private static final int MAX_RELEASE_MILLIS = 3_600_000;
+
+    private RequestChecks() {}
+
+    static Optional<Refusal> group(String name) {
+        return TopicName.checkLike("group", "group name", TopicName.MAX_LENGTH, name);
+    }
+
+    static Optional<Refusal> member(String id) {
+        return TopicName.checkLike("member_id", "member id", MAX_MEMBER_ID_LENGTH, id);
+    }
+
+    static Optional<Refusal> topics(List<String> topics, int atLeast) {
+        return range("topics", topics.size(), atLeast, MAX_TOPICS, "topics").or(() -> each(topics, TopicName::check));
+    }
+
+    static Optional<Refusal> hello(GroupMembers.Hello hello, GroupSettings settings) {
+        return group(hello.group())
+                .or(() -> member(hello.memberId()))
+                .or(() -> range("former_member_ids", hello.formerIds().size(), 0, MAX_FORMER_IDS, "ids"))
+                .or(() -> each(
+                        hello.formerIds(),
+                        id -> TopicName.checkLike("former_member_ids", "member id", MAX_MEMBER_ID_LENGTH, id)))
+                .or(() -> topics(hello.topics(), 1))
+                .or(() -> hello.instanceId().isEmpty()
+                        ? Optional.empty()
+                        : TopicName.checkLike("instance_id", "instance id", TopicName.MAX_LENGTH, hello.instanceId()))
+                .or(() -> timeout("session_timeout_ms", hello.sessionMillis(), settings, MAX_SESSION_MILLIS))
+                .or(() -> timeout("release_timeout_ms", hello.releaseMillis(), settings, MAX_RELEASE_MILLIS))
+                .or(() -> range("client", hello.client().length(), 0, MAX_CLIENT_LENGTH, "characters"))
+                .or(() -> wellFormed("client", hello.client()))
+                .or(() -> unless(
+                        hello.client().chars().noneMatch(Character::isISOControl),
+                        "client",
+                        "must not have control characters"));
+    }
+
+    /** Fills in the defaults of a valid hello. */
+    static Member.Profile profileOf(GroupMembers.Hello hello) {
+        return new Member.Profile(
+                hello.memberId(),
+                hello.instanceId(),
+                hello.client(),
+                hello.topics(),
+                hello.sessionMillis() == 0 ? DEFAULT_SESSION_MILLIS : hello.sessionMillis(),
+                hello.releaseMillis() == 0 ? DEFAULT_RELEASE_MILLIS : hello.releaseMillis());
+    }
+
+    private static Optional<Refusal> timeout(String field, int millis, GroupSettings settings, int maxMillis) {
+        return millis == 0 ? Optional.empty() : range(field, millis, settings.minSessionMillis(), maxMillis, "ms");
+    }
+
+    static Optional<Refusal> commit(GroupOffsets.Commit commit) {
+        Set<TopicPartition> seen = new LinkedHashSet<>();
+        return group(commit.group())
+                .or(() -> commit.memberId().isEmpty()
+                        ? unless(
+                                commit.sequence() == 0,
+                                "sequence",
+                                "only a member may set it; use a reset to move offsets back")
+                        : member(commit.memberId()))
+                .or(() -> range("offsets", commit.offsets().size(), 1, MetadataLimits.MAX_PARTITIONS, "offsets"))
+                .or(() -> each(commit.offsets(), offset -> offset(offset, seen)))
+                .or(() -> range("offsets.text", textBytes(commit), 0, MAX_TEXT_BYTES_OF_COMMIT, "bytes in one commit"));
+    }
+
+    static long textBytes(GroupOffsets.Commit commit) {
+        return commit.offsets().stream()
+                .mapToLong(offset -> Payload.utf8(offset.text()).size())
+                .sum();
+    }
+
+    private static Optional<Refusal> offset(GroupOffsets.Offset offset, Set<TopicPartition> seen) {
+        TopicPartition name = new TopicPartition(
+                offset.partition().topic(), offset.partition().partition());
+        return TopicName.check(name.topic())
+                .or(() -> seen.add(name) ? Optional.empty() : Optional.of(twice("offsets", name)))
+                .or(() -> unless(offset.offset() >= 0, "offsets.offset", "must not be negative"))
+                .or(() -> range("offsets.text", Payload.utf8(offset.text()).size(), 0, MAX_TEXT_BYTES, "bytes"))
+                .or(() -> wellFormed("offsets.text", offset.text()));
+    }
+
+    static Optional<Refusal> reset(GroupOffsets.Reset reset) {
+        return group(reset.group())
+                .or(() -> range("targets", reset.targets().size(), 1, MetadataLimits.MAX_PARTITIONS, "targets"))
+                .or(() -> each(reset.targets(), RequestChecks::target));
+    }
+
+    private static Optional<Refusal> target(GroupOffsets.Target target) {
+        return unless(target.value() >= 0, "targets.to", "must not be negative")
+                .or(() -> target.topic().isEmpty()
+                        ? unless(target.partition().isEmpty(), "targets.partition", "needs a topic")
+                        : TopicName.check(target.topic()));
+    }
+
+    /** JSON can carry half a surrogate pair, which UTF-8 would store as a question mark. */
+    private static Optional<Refusal> wellFormed(String field, String text) {
+        return unless(
+                text.codePoints().noneMatch(point -> Character.getType(point) == Character.SURROGATE),
+                field,
+                "is not valid Unicode: it has half a surrogate pair");
+    }
+
+    private static <T> Optional<Refusal> each(List<T> values, Function<T, Optional<Refusal>> check) {
+        for (T value : values) {
+            Optional<Refusal> refusal = check.apply(value);
+            if (refusal.isPresent()) {
+                return refusal;
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<Refusal> range(String field, long value, long min, long max, String unit) {
+        return value >= min && value <= max
+                ? Optional.empty()
+                : Optional.of(invalid(field, "give " + min + " to " + max + " " + unit + ", not " + value));
+    }
+
+    private static Optional<Refusal> unless(boolean valid, String field, String message) {
+        return valid ? Optional.empty() : Optional.of(invalid(field, message));
+    }
+
+    static Refusal twice(String field, TopicPartition partition) {
+        return invalid(field, partition + " is named twice; name each partition once");
+    }
+
+    static Refusal invalid(String field, String message) {
+        return Refusal.of(Reason.INVALID_ARGUMENT, field + ": " + message).with("field", field);
+    }
+}

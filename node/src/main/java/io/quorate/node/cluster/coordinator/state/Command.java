@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator.state;
+
+import io.quorate.raft.log.Payload;
+import java.util.List;
+
+/**
+ * A change to the consumer groups. The leader decides it from the applied state, while earlier commands may still be on
+ * their way. So a command names what it presumes, and the state machine checks that again.
+ */
+public sealed interface Command {
+    String group();
+
+    /**
+     * Adds a member to a managed group.
+     *
+     * @param formerIds unless empty, presumes that no member but these has the instance id
+     */
+    record Join(String group, Member.Profile member, List<String> formerIds) implements Command {
+        public Join(String group, Member.Profile member) {
+            this(group, member, List.of());
+        }
+    }
+
+    /** Sets a group to the leader's state of it, in the format of a snapshot. */
+    record Restate(String group, Payload state) implements Command {}
+
+    /** Drops the groups that the leader does not have, and sets the highest generation of a deleted group. */
+    record Retain(List<String> groups, long retiredGeneration) implements Command {
+        @Override
+        public String group() {
+            return "";
+        }
+    }
+
+    /**
+     * Ends a membership, in a group of either kind.
+     *
+     * @param joinedIn presumes {@link Member#joinedIn}; 0 matches any
+     */
+    record Leave(String group, String member, long joinedIn, Cause cause) implements Command {}
+
+    /** The log stores the position of a constant, so new ones go to the end. */
+    enum Cause {
+        LEFT,
+        /** The member has left. If it is static, its partitions wait for the heir. */
+        RESTARTS,
+        /** The member's session has run out. */
+        SILENT,
+        /** The member did not give up a partition, or join again, in time. */
+        STUCK
+    }
+
+    /** Gives free partitions to members, and tells the owners of others to give them up. Presumes the generation. */
+    record Assign(String group, long generation, List<Grant> grants, List<Long> revoked) implements Command {}
+
+    record Grant(long partition, String member) {}
+
+    /**
+     * Frees revoked partitions that their owner has given up.
+     *
+     * @param seenGeneration the newest generation that the member knew; later revocations are not meant
+     */
+    record Release(String group, String member, long seenGeneration, List<Long> partitions) implements Command {}
+
+    /** Drops the owners and offsets of deleted partitions. */
+    record Forget(String group, List<Long> partitions) implements Command {}
+
+    /**
+     * Stores offsets.
+     *
+     * @param member empty presumes that the group has no members
+     * @param sequence orders the commits within a generation; with 0, offsets only rise
+     */
+    record Commit(String group, String member, long sequence, List<NewOffset> offsets) implements Command {}
+
+    /** @param generation presumed: that of the ownership in a managed group, otherwise that of the group */
+    record NewOffset(long partition, long offset, long generation, String text) {}
+
+    /**
+     * Stores offsets whatever they were.
+     *
+     * @param topics those of the offsets; presumes that no member reads them. Empty presumes that there are no members.
+     */
+    record Reset(String group, List<NewOffset> offsets, List<String> topics) implements Command {
+        public Reset(String group, List<NewOffset> offsets) {
+            this(group, offsets, List.of());
+        }
+    }
+
+    /**
+     * Drops the offsets in the partitions of some topics. Presumes that no member reads these topics.
+     *
+     * @param generation presumed; 0 matches any
+     */
+    record DeleteOffsets(String group, long generation, List<String> topics, List<Long> partitions)
+            implements Command {}
+
+    /** @param generation presumed; 0 matches any */
+    record Delete(String group, long generation) implements Command {}
+
+    /** Deletes a group. Presumes that it has no members, and was last used at this time. */
+    record Expire(String group, long usedMillis) implements Command {}
+
+    /** Notes a use of the group, which puts off its expiry. */
+    record Touch(String group) implements Command {}
+
+    /**
+     * Joins the next generation of a classic group. An id counts only from here on, so the group never waits for an id
+     * that did not reach its client.
+     *
+     * @param again presumes that the member is in the group
+     */
+    record ClassicJoin(
+            String group, Member.Profile member, boolean again, String protocolType, List<Round.Protocol> protocols)
+            implements Command {}
+
+    /** Ends the patience with which a classic group waits for its first members. Presumes the generation. */
+    record ClassicBegin(String group, long generation) implements Command {}
+
+    /** Stores the assignment of a classic group. Presumes the generation, and that the member leads it. */
+    record ClassicSync(String group, String member, long generation, List<Share> shares) implements Command {}
+
+    /** The assignment of one member. Only members read it. */
+    record Share(String member, Payload assignment) {}
+}

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator.state;
+
+import io.quorate.raft.log.Payload;
+import java.util.List;
+
+/**
+ * Encodes the entries in the log of a coordinator: the version, whether the entry's time is sure, and a list of
+ * commands. A command is its group, its code, and the other components of its record in their order.
+ */
+public final class CommandCodec {
+    private static final int VERSION = 1;
+
+    private static final int JOIN = 1;
+    private static final int LEAVE = 2;
+    private static final int ASSIGN = 3;
+    private static final int RELEASE = 4;
+    private static final int FORGET = 5;
+    private static final int COMMIT = 6;
+    private static final int RESET = 7;
+    private static final int DELETE = 8;
+    private static final int EXPIRE = 9;
+    private static final int TOUCH = 10;
+    private static final int CLASSIC_JOIN = 11;
+    private static final int CLASSIC_BEGIN = 12;
+    private static final int CLASSIC_SYNC = 13;
+    private static final int REJOIN = 14;
+    private static final int RESTATE = 15;
+    private static final int RETAIN = 16;
+    private static final int RESET_TOPICS = 17;
+    private static final int DELETE_OFFSETS = 18;
+
+    record Batch(boolean isTimeSure, List<Command> commands) {}
+
+    private CommandCodec() {}
+
+    /**
+     * Joins encoded commands to the payload of one entry.
+     *
+     * @param isTimeSure whether expiry may count from the entry's timestamp
+     */
+    public static Payload entry(boolean isTimeSure, List<Payload> commands) {
+        FieldWriter out = new FieldWriter();
+        return out.number(VERSION).flag(isTimeSure).list(commands, out::fields).toPayload();
+    }
+
+    public static Payload encode(Command command) {
+        FieldWriter out = new FieldWriter().text(command.group());
+        if (command instanceof Command.Commit commit) {
+            out.number(COMMIT).text(commit.member()).number(commit.sequence());
+            writeOffsets(out, commit.offsets());
+        } else if (command instanceof Command.Join join && join.formerIds().isEmpty()) {
+            writeProfile(out.number(JOIN), join.member());
+        } else if (command instanceof Command.Join join) {
+            writeProfile(out.number(REJOIN), join.member());
+            out.list(join.formerIds(), out::text);
+        } else if (command instanceof Command.Restate restate) {
+            out.number(RESTATE).bytes(restate.state());
+        } else if (command instanceof Command.Retain retain) {
+            out.number(RETAIN).list(retain.groups(), out::text).number(retain.retiredGeneration());
+        } else if (command instanceof Command.Leave leave) {
+            out.number(LEAVE).text(leave.member()).number(leave.joinedIn()).constant(leave.cause());
+        } else if (command instanceof Command.Assign assign) {
+            out.number(ASSIGN).number(assign.generation());
+            out.list(assign.grants(), grant -> out.number(grant.partition()).text(grant.member()));
+            out.list(assign.revoked(), out::number);
+        } else if (command instanceof Command.Release release) {
+            out.number(RELEASE).text(release.member()).number(release.seenGeneration());
+            out.list(release.partitions(), out::number);
+        } else if (command instanceof Command.Forget forget) {
+            out.number(FORGET).list(forget.partitions(), out::number);
+        } else if (command instanceof Command.Reset reset && reset.topics().isEmpty()) {
+            writeOffsets(out.number(RESET), reset.offsets());
+        } else if (command instanceof Command.Reset reset) {
+            writeOffsets(out.number(RESET_TOPICS), reset.offsets());
+            out.list(reset.topics(), out::text);
+        } else if (command instanceof Command.DeleteOffsets delete) {
+            out.number(DELETE_OFFSETS).number(delete.generation()).list(delete.topics(), out::text);
+            out.list(delete.partitions(), out::number);
+        } else if (command instanceof Command.Delete delete) {
+            out.number(DELETE).number(delete.generation());
+        } else if (command instanceof Command.Expire expire) {
+            out.number(EXPIRE).number(expire.usedMillis());
+        } else if (command instanceof Command.Touch) {
+            out.number(TOUCH);
+        } else if (command instanceof Command.ClassicJoin join) {
+            writeProfile(out.number(CLASSIC_JOIN), join.member());
+            writeProtocols(out.flag(join.again()).text(join.protocolType()), join.protocols());
+        } else if (command instanceof Command.ClassicBegin begin) {
+            out.number(CLASSIC_BEGIN).number(begin.generation());
+        } else {
+            Command.ClassicSync sync = (Command.ClassicSync) command;
+            out.number(CLASSIC_SYNC).text(sync.member()).number(sync.generation());
+            out.list(sync.shares(), share -> out.text(share.member()).bytes(share.assignment()));
+        }
+        return out.toPayload();
+    }
+
+    static Batch decode(Payload entry) {
+        FieldReader in = new FieldReader(entry, "an entry of a coordinator");
+        in.expectVersion(VERSION);
+        Batch batch = new Batch(in.flag(), in.list(() -> readCommand(in)));
+        in.expectEnd();
+        return batch;
+    }
+
+    private static Command readCommand(FieldReader in) {
+        String group = in.text();
+        int code = in.integer();
+        return switch (code) {
+            case JOIN -> new Command.Join(group, readProfile(in));
+            case REJOIN -> new Command.Join(group, readProfile(in), in.list(in::text));
+            case RESTATE -> new Command.Restate(group, in.bytes());
+            case RETAIN -> new Command.Retain(in.list(in::text), in.number());
+            case LEAVE -> new Command.Leave(group, in.text(), in.number(), in.constant(Command.Cause.values()));
+            case ASSIGN ->
+                new Command.Assign(
+                        group,
+                        in.number(),
+                        in.list(() -> new Command.Grant(in.number(), in.text())),
+                        in.list(in::number));
+            case RELEASE -> new Command.Release(group, in.text(), in.number(), in.list(in::number));
+            case FORGET -> new Command.Forget(group, in.list(in::number));
+            case COMMIT -> new Command.Commit(group, in.text(), in.number(), readOffsets(in));
+            case RESET -> new Command.Reset(group, readOffsets(in));
+            case RESET_TOPICS -> new Command.Reset(group, readOffsets(in), in.list(in::text));
+            case DELETE_OFFSETS ->
+                new Command.DeleteOffsets(group, in.number(), in.list(in::text), in.list(in::number));
+            case DELETE -> new Command.Delete(group, in.number());
+            case EXPIRE -> new Command.Expire(group, in.number());
+            case TOUCH -> new Command.Touch(group);
+            case CLASSIC_JOIN ->
+                new Command.ClassicJoin(group, readProfile(in), in.flag(), in.text(), readProtocols(in));
+            case CLASSIC_BEGIN -> new Command.ClassicBegin(group, in.number());
+            case CLASSIC_SYNC ->
+                new Command.ClassicSync(
+                        group, in.text(), in.number(), in.list(() -> new Command.Share(in.text(), in.bytes())));
+            default -> throw in.unreadable("a command with code " + code);
+        };
+    }
+
+    private static void writeOffsets(FieldWriter out, List<Command.NewOffset> offsets) {
+        out.list(offsets, offset -> out.number(offset.partition())
+                .number(offset.offset())
+                .number(offset.generation())
+                .text(offset.text()));
+    }
+
+    private static List<Command.NewOffset> readOffsets(FieldReader in) {
+        return in.list(() -> new Command.NewOffset(in.number(), in.number(), in.number(), in.text()));
+    }
+
+    static void writeProfile(FieldWriter out, Member.Profile member) {
+        out.text(member.id()).text(member.instanceId()).text(member.client()).list(member.topics(), out::text);
+        out.number(member.sessionMillis()).number(member.releaseMillis());
+    }
+
+    static Member.Profile readProfile(FieldReader in) {
+        return new Member.Profile(in.text(), in.text(), in.text(), in.list(in::text), in.integer(), in.integer());
+    }
+
+    static void writeProtocols(FieldWriter out, List<Round.Protocol> protocols) {
+        out.list(protocols, protocol -> out.text(protocol.name()).bytes(protocol.metadata()));
+    }
+
+    static List<Round.Protocol> readProtocols(FieldReader in) {
+        return in.list(() -> new Round.Protocol(in.text(), in.bytes()));
+    }
+}

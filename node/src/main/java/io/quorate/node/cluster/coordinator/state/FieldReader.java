@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator.state;
+
+import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.raft.log.Payload;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Reads the fields of a {@link FieldWriter}. Every method throws {@link UnreadableLogException} for malformed input. A
+ * length is checked before memory is taken for it.
+ */
+public final class FieldReader {
+    private final ByteBuffer in;
+    private final String subject;
+
+    /** @param subject names the input in errors */
+    public FieldReader(Payload payload, String subject) {
+        this.in = payload.asReadOnlyBuffer();
+        this.subject = subject;
+    }
+
+    public long number() {
+        long value = 0;
+        for (int shift = 0; shift < Long.SIZE && in.hasRemaining(); shift += 7) {
+            byte next = in.get();
+            value |= (next & 0x7FL) << shift;
+            if (next >= 0) {
+                return value;
+            }
+        }
+        throw unreadable("a number without an end");
+    }
+
+    public int integer() {
+        return atMost(Integer.MAX_VALUE, number());
+    }
+
+    public boolean flag() {
+        return atMost(1, number()) == 1;
+    }
+
+    public <E extends Enum<E>> E constant(E[] values) {
+        return values[atMost(values.length - 1, number())];
+    }
+
+    public String text() {
+        byte[] bytes = array();
+        return bytes.length == 0 ? "" : new String(bytes, StandardCharsets.UTF_8);
+    }
+
+    /** Returns a copy, so that a small value does not keep its whole entry in memory. */
+    public Payload bytes() {
+        return Payload.wrap(array());
+    }
+
+    private byte[] array() {
+        byte[] bytes = new byte[length()];
+        in.get(bytes);
+        return bytes;
+    }
+
+    public <T> List<T> list(Supplier<T> element) {
+        List<T> values = new ArrayList<>();
+        each(() -> values.add(element.get()));
+        return values;
+    }
+
+    /** Reads a list without collecting it. */
+    public void each(Runnable element) {
+        for (int left = length(); left > 0; left--) {
+            element.run();
+        }
+    }
+
+    void expectVersion(int known) {
+        long version = number();
+        if (version != known) {
+            throw unreadable("version " + version);
+        }
+    }
+
+    void expectEnd() {
+        if (in.hasRemaining()) {
+            throw unreadable(in.remaining() + " bytes after its end");
+        }
+    }
+
+    public UnreadableLogException unreadable(String found) {
+        return new UnreadableLogException(subject + " has " + found + ": it is malformed, or a newer release wrote it");
+    }
+
+    private int length() {
+        long length = number();
+        return atMost(in.remaining(), length);
+    }
+
+    private int atMost(int limit, long value) {
+        if (value < 0 || value > limit) {
+            throw unreadable(Long.toUnsignedString(value) + " in a field of at most " + limit);
+        }
+        return (int) value;
+    }
+}

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator.state;
+
+import io.quorate.node.api.GroupDescription.Kind;
+import io.quorate.node.api.GroupOffsets.Committed;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replicated state of one consumer group. It maps each partition to its owner, so two owners cannot be written
+ * down. Only the state machine changes it, and every change is counted in the {@link Usage}.
+ */
+public final class Group {
+    /**
+     * The owner of a partition.
+     *
+     * @param grantedIn the generation in which the member got the partition
+     * @param revokedIn the generation in which it was told to give it up, which is never taken back; 0 if it was not
+     */
+    public record Ownership(String member, long grantedIn, long revokedIn) {
+        public boolean isRevoked() {
+            return revokedIn != 0;
+        }
+    }
+
+    /** A committed offset. Generation and sequence give its place among the commits of the partition. */
+    public record StoredOffset(long offset, String text, long timeMillis, long generation, long sequence) {
+        public Committed committed() {
+            return new Committed(offset, text, timeMillis);
+        }
+    }
+
+    private final String name;
+    private final Usage usage;
+    private final SortedMap<String, Member> members = new TreeMap<>();
+    private final SortedMap<String, Round.Seat> seats = new TreeMap<>();
+    private final SortedMap<Long, Ownership> owners = new TreeMap<>();
+    private final SortedMap<Long, StoredOffset> offsets = new TreeMap<>();
+
+    Kind kind = Kind.MANAGED;
+    Round round = Round.NONE;
+    long generation;
+    long usedMillis;
+
+    Group(String name, long generation, Usage usage) {
+        this.name = name;
+        this.generation = generation;
+        this.usage = usage;
+    }
+
+    public String name() {
+        return name;
+    }
+
+    /** The kind of the present members, or of the last ones. */
+    public Kind kind() {
+        return kind;
+    }
+
+    public Round round() {
+        return round;
+    }
+
+    public long generation() {
+        return generation;
+    }
+
+    /** The cluster's time of the last use, from which expiry counts; 0 if the clocks were in doubt then. */
+    public long usedMillis() {
+        return usedMillis;
+    }
+
+    public SortedMap<String, Member> members() {
+        return Collections.unmodifiableSortedMap(members);
+    }
+
+    /** By member id; empty unless the group is classic. */
+    public SortedMap<String, Round.Seat> seats() {
+        return Collections.unmodifiableSortedMap(seats);
+    }
+
+    /** By the partition's group id; empty unless the group is managed. */
+    public SortedMap<Long, Ownership> owners() {
+        return Collections.unmodifiableSortedMap(owners);
+    }
+
+    /** By the partition's group id. */
+    public SortedMap<Long, StoredOffset> offsets() {
+        return Collections.unmodifiableSortedMap(offsets);
+    }
+
+    /** Returns the partitions that have an owner or an offset. */
+    public SortedSet<Long> partitions() {
+        SortedSet<Long> all = new TreeSet<>(offsets.keySet());
+        all.addAll(owners.keySet());
+        return all;
+    }
+
+    /** Returns the newest member with this instance id; empty for the empty id. */
+    public Optional<Member> instance(String instanceId) {
+        return instanceId.isEmpty()
+                ? Optional.empty()
+                : members.values().stream()
+                        .filter(member -> member.status() != Member.Status.REPLACED
+                                && member.profile().instanceId().equals(instanceId))
+                        .findFirst();
+    }
+
+    /** Returns the member that inherits the partitions of a replaced one. It must read the same topics. */
+    public Optional<Member> heirOf(Member member) {
+        return member.status() != Member.Status.REPLACED
+                ? Optional.empty()
+                : instance(member.profile().instanceId())
+                        .filter(heir ->
+                                heir.profile().topics().equals(member.profile().topics()));
+    }
+
+    Usage usage() {
+        return usage;
+    }
+
+    void put(Member member) {
+        if (members.put(member.id(), member) == null) {
+            usage.members++;
+            usage.textBytes += member.profile().textBytes();
+        }
+    }
+
+    void remove(Member member) {
+        members.remove(member.id());
+        Round.Seat seat = seats.remove(member.id());
+        usage.members--;
+        usage.textBytes -= member.profile().textBytes() + (seat == null ? 0 : seat.textBytes());
+    }
+
+    void put(String member, Round.Seat seat) {
+        Round.Seat before = seats.put(member, seat);
+        usage.textBytes += seat.textBytes() - (before == null ? 0 : before.textBytes());
+    }
+
+    void put(long partition, Ownership owner) {
+        if (owners.put(partition, owner) == null) {
+            usage.owners++;
+        }
+    }
+
+    void free(long partition) {
+        if (owners.remove(partition) != null) {
+            usage.owners--;
+        }
+    }
+
+    void put(long partition, StoredOffset offset) {
+        uncount(offsets.put(partition, offset));
+        usage.offsets++;
+        usage.textBytes += Usage.bytesOf(offset.text());
+    }
+
+    /** Drops the owner and the offset of a partition. */
+    void forget(long partition) {
+        free(partition);
+        uncount(offsets.remove(partition));
+    }
+
+    private void uncount(@Nullable StoredOffset offset) {
+        if (offset != null) {
+            usage.offsets--;
+            usage.textBytes -= Usage.bytesOf(offset.text());
+        }
+    }
+
+    /** Returns a copy that another thread may read. It shares the values, which are immutable. */
+    Group copy() {
+        Group copy = new Group(name, generation, new Usage());
+        copy.kind = kind;
+        copy.round = round;
+        copy.usedMillis = usedMillis;
+        copy.members.putAll(members);
+        copy.seats.putAll(seats);
+        copy.owners.putAll(owners);
+        copy.offsets.putAll(offsets);
+        return copy;
+    }
+}

@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator.state;
+
+import io.quorate.node.api.GroupDescription.Kind;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.replication.group.StateMachine;
+import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.GroupSnapshot;
+import io.quorate.raft.log.LogEntry;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The consumer groups of one coordinator partition. The state depends only on the log: a leader changes it in the same
+ * way as a replica that replays the log after a restart.
+ *
+ * <p>Invariant: the generation under a group's name never falls, even if the group is deleted and created again.
+ */
+public final class GroupStateMachine implements StateMachine {
+    /** Receives the results of an entry's commands, in their order. */
+    public interface Listener {
+        void onResults(EntryId entry, List<Result<Effect>> results);
+    }
+
+    private static final Result<Effect> RESTATED = new Result.Ok<>(new Effect(false, 0, List.of()));
+
+    private final Listener listener;
+    private final SortedMap<String, Group> groups = new TreeMap<>();
+    private Usage usage = new Usage();
+
+    /** The highest generation of any deleted group. New groups start above it. */
+    private long retiredGeneration;
+
+    public GroupStateMachine(Listener listener) {
+        this.listener = listener;
+    }
+
+    public Optional<Group> group(String name) {
+        return Optional.ofNullable(groups.get(name));
+    }
+
+    /** Returns a read-only view of the groups, sorted by name. */
+    public Collection<Group> groups() {
+        return Collections.unmodifiableCollection(groups.values());
+    }
+
+    /** Returns the highest group id of a partition with an owner or an offset; 0 if there is none. */
+    public long newestPartition() {
+        long newest = 0;
+        for (Group group : groups.values()) {
+            newest = Math.max(
+                    newest, group.owners().isEmpty() ? 0 : group.owners().lastKey());
+            newest = Math.max(
+                    newest, group.offsets().isEmpty() ? 0 : group.offsets().lastKey());
+        }
+        return newest;
+    }
+
+    /** Returns the commands that turn the state of any replica into the present one. */
+    public List<Command> restatement() {
+        List<Command> commands = new ArrayList<>();
+        commands.add(new Command.Retain(List.copyOf(groups.keySet()), retiredGeneration));
+        groups.forEach((name, group) -> commands.add(new Command.Restate(name, SnapshotCodec.encodeGroup(group))));
+        return commands;
+    }
+
+    @Override
+    public void apply(LogEntry entry) {
+        if (entry.type() == EntryType.COMMAND) {
+            CommandCodec.Batch batch = CommandCodec.decode(entry.payload());
+            List<Result<Effect>> results = new ArrayList<>(batch.commands().size());
+            for (Command command : batch.commands()) {
+                results.add(apply(command, entry.timestampMillis(), batch.isTimeSure()));
+            }
+            listener.onResults(entry.id(), results);
+        } else if (entry.type() != EntryType.NO_OP && entry.type() != EntryType.MEMBERSHIP) {
+            throw new UnreadableLogException("entry " + entry.id() + " is a " + entry.type()
+                    + ", which does not belong in the log of a coordinator or was written by a newer release");
+        }
+    }
+
+    private Result<Effect> apply(Command command, long timeMillis, boolean isTimeSure) {
+        if (command instanceof Command.Retain retain) {
+            return retain(retain);
+        } else if (command instanceof Command.Restate restate) {
+            return restate(restate);
+        }
+        Group group = groups.get(command.group());
+        boolean isNew = group == null;
+        if (group == null) {
+            Optional<Refusal> refusal = whyNotCreated(command);
+            if (refusal.isPresent()) {
+                return new Result.Refused<>(refusal.get());
+            }
+            group = new Group(command.group(), retiredGeneration + 1, usage);
+        }
+        Result<Effect> result = change(group, command, timeMillis);
+        if (result instanceof Result.Ok<Effect> && !(command instanceof Command.Forget)) {
+            group.usedMillis = isTimeSure ? timeMillis : 0;
+            if (isNew) {
+                groups.put(group.name(), group);
+            }
+        }
+        return result;
+    }
+
+    private Result<Effect> retain(Command.Retain retain) {
+        Set<String> surplus = new TreeSet<>(groups.keySet());
+        retain.groups().forEach(surplus::remove);
+        surplus.forEach(name -> group(name).ifPresent(this::drop));
+        retiredGeneration = retain.retiredGeneration();
+        return RESTATED;
+    }
+
+    /** An equal group stays the same object, because the leader's sessions refer to it. */
+    private Result<Effect> restate(Command.Restate restate) {
+        Optional<Group> present = group(restate.group());
+        if (!present.map(SnapshotCodec::encodeGroup).equals(Optional.of(restate.state()))) {
+            present.ifPresent(this::drop);
+            SnapshotCodec.decode(restate.state(), usage).groups().forEach(group -> groups.put(group.name(), group));
+        }
+        return RESTATED;
+    }
+
+    private Optional<Refusal> whyNotCreated(Command command) {
+        if (command instanceof Command.Commit commit && !commit.member().isEmpty()) {
+            return Optional.of(GroupRefusals.unknownMember(commit.group(), commit.member()));
+        }
+        boolean creates = command instanceof Command.Join
+                || command instanceof Command.ClassicJoin
+                || command instanceof Command.Commit
+                || command instanceof Command.Reset;
+        if (!creates) {
+            return Optional.of(GroupRefusals.unknownGroup(command.group()));
+        }
+        return groups.size() < Usage.MAX_GROUPS
+                ? Optional.empty()
+                : Optional.of(GroupRefusals.limit(command.group(), "groups", groups.size() + 1, Usage.MAX_GROUPS));
+    }
+
+    /** A refused command changes nothing. */
+    private Result<Effect> change(Group group, Command command, long timeMillis) {
+        if (command instanceof Command.Commit commit) {
+            return OffsetRules.commit(group, commit, timeMillis);
+        } else if (command instanceof Command.Reset reset) {
+            return OffsetRules.reset(group, reset, timeMillis);
+        } else if (command instanceof Command.DeleteOffsets delete) {
+            return OffsetRules.delete(group, delete);
+        } else if (command instanceof Command.Join join) {
+            return ManagedRules.join(group, join.member(), join.formerIds());
+        } else if (command instanceof Command.Assign assign) {
+            return ManagedRules.assign(group, assign);
+        } else if (command instanceof Command.Release release) {
+            return ManagedRules.release(group, release);
+        } else if (command instanceof Command.ClassicJoin join) {
+            return ClassicRules.join(group, join);
+        } else if (command instanceof Command.ClassicBegin begin) {
+            return ClassicRules.begin(group, begin);
+        } else if (command instanceof Command.ClassicSync sync) {
+            return ClassicRules.sync(group, sync);
+        } else if (command instanceof Command.Leave leave) {
+            return leave(group, leave);
+        } else if (command instanceof Command.Forget forget) {
+            return forget(group, forget.partitions());
+        } else if (command instanceof Command.Delete delete) {
+            return delete.generation() == 0 || delete.generation() == group.generation
+                    ? delete(group)
+                    : new Result.Refused<>(GroupRefusals.otherGeneration(group, delete.generation()));
+        } else if (command instanceof Command.Expire expire) {
+            return expire.usedMillis() == group.usedMillis
+                    ? delete(group)
+                    : new Result.Refused<>(GroupRefusals.overtaken(group));
+        }
+        // A Touch changes only the time of use.
+        return Effect.unchanged(group);
+    }
+
+    private static Result<Effect> leave(Group group, Command.Leave leave) {
+        Member member = group.members().get(leave.member());
+        if (member == null || leave.joinedIn() != 0 && leave.joinedIn() != member.joinedIn()) {
+            return Effect.unchanged(group);
+        }
+        return group.kind == Kind.MANAGED
+                ? ManagedRules.leave(group, member, leave.cause())
+                : ClassicRules.leave(group, member);
+    }
+
+    private static Result<Effect> forget(Group group, List<Long> partitions) {
+        if (partitions.stream().anyMatch(partition -> group.owners().containsKey(partition))) {
+            group.generation++;
+        }
+        partitions.forEach(group::forget);
+        return Effect.changed(group);
+    }
+
+    private Result<Effect> delete(Group group) {
+        if (!group.members().isEmpty()) {
+            return new Result.Refused<>(GroupRefusals.notEmpty(group));
+        }
+        drop(group);
+        retiredGeneration = Math.max(retiredGeneration, group.generation);
+        return Effect.changed(group);
+    }
+
+    private void drop(Group group) {
+        group.partitions().forEach(group::forget);
+        List.copyOf(group.members().values()).forEach(group::remove);
+        groups.remove(group.name());
+    }
+
+    @Override
+    public long nextOffset() {
+        return 0;
+    }
+
+    @Override
+    public long lowWatermark() {
+        return 0;
+    }
+
+    @Override
+    public Frozen freeze() {
+        SnapshotCodec.State state = new SnapshotCodec.State(
+                retiredGeneration, groups.values().stream().map(Group::copy).toList());
+        return () -> SnapshotCodec.encode(state);
+    }
+
+    @Override
+    public void restore(GroupSnapshot snapshot) {
+        groups.clear();
+        usage = new Usage();
+        SnapshotCodec.State state = SnapshotCodec.decode(snapshot.state(), usage);
+        retiredGeneration = state.retiredGeneration();
+        state.groups().forEach(group -> groups.put(group.name(), group));
+    }
+}

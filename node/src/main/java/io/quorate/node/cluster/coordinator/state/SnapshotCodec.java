@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator.state;
+
+import io.quorate.node.api.GroupDescription.Kind;
+import io.quorate.node.cluster.coordinator.state.Group.Ownership;
+import io.quorate.node.cluster.coordinator.state.Group.StoredOffset;
+import io.quorate.raft.log.Payload;
+import java.util.List;
+
+/**
+ * Encodes the state of a coordinator: the version, the highest generation of a deleted group, and a list of groups.
+ * All lists are sorted, so equal states have equal bytes.
+ */
+final class SnapshotCodec {
+    private static final int VERSION = 1;
+
+    record State(long retiredGeneration, List<Group> groups) {}
+
+    private SnapshotCodec() {}
+
+    static Payload encode(State state) {
+        FieldWriter out = new FieldWriter().number(VERSION).number(state.retiredGeneration());
+        return out.list(state.groups(), group -> write(out, group)).toPayload();
+    }
+
+    static Payload encodeGroup(Group group) {
+        return encode(new State(0, List.of(group)));
+    }
+
+    private static void write(FieldWriter out, Group group) {
+        out.text(group.name())
+                .number(group.generation)
+                .flag(group.kind == Kind.CLASSIC)
+                .number(group.usedMillis);
+        Round round = group.round;
+        out.constant(round.phase()).text(round.protocolType()).text(round.protocol());
+        out.text(round.leader()).number(round.assignedIn());
+        out.list(group.members().values(), member -> {
+            CommandCodec.writeProfile(out, member.profile());
+            out.number(member.joinedIn()).constant(member.status());
+        });
+        out.list(group.seats().entrySet(), entry -> {
+            Round.Seat seat = entry.getValue();
+            CommandCodec.writeProtocols(out.text(entry.getKey()), seat.protocols());
+            out.flag(seat.joined()).bytes(seat.assignment());
+        });
+        out.list(group.owners().entrySet(), entry -> {
+            Ownership owner = entry.getValue();
+            out.number(entry.getKey()).text(owner.member());
+            out.number(owner.grantedIn()).number(owner.revokedIn());
+        });
+        out.list(group.offsets().entrySet(), entry -> {
+            StoredOffset offset = entry.getValue();
+            out.number(entry.getKey()).number(offset.offset()).text(offset.text());
+            out.number(offset.timeMillis()).number(offset.generation()).number(offset.sequence());
+        });
+    }
+
+    /** @param usage counts the decoded groups */
+    static State decode(Payload snapshot, Usage usage) {
+        FieldReader in = new FieldReader(snapshot, "the snapshot of a coordinator");
+        in.expectVersion(VERSION);
+        State state = new State(in.number(), in.list(() -> readGroup(in, usage)));
+        in.expectEnd();
+        return state;
+    }
+
+    private static Group readGroup(FieldReader in, Usage usage) {
+        Group group = new Group(in.text(), in.number(), usage);
+        group.kind = in.flag() ? Kind.CLASSIC : Kind.MANAGED;
+        group.usedMillis = in.number();
+        group.round = new Round(in.constant(Round.Phase.values()), in.text(), in.text(), in.text(), in.number());
+        in.each(() ->
+                group.put(new Member(CommandCodec.readProfile(in), in.number(), in.constant(Member.Status.values()))));
+        in.each(() -> group.put(
+                readMemberId(in, group), new Round.Seat(CommandCodec.readProtocols(in), in.flag(), in.bytes())));
+        in.each(() -> group.put(in.number(), new Ownership(readMemberId(in, group), in.number(), in.number())));
+        in.each(() -> group.put(
+                in.number(), new StoredOffset(in.number(), in.text(), in.number(), in.number(), in.number())));
+        return group;
+    }
+
+    /** Returns the member's own string, so that its partitions share one. */
+    private static String readMemberId(FieldReader in, Group group) {
+        Member member = group.members().get(in.text());
+        if (member == null) {
+            throw in.unreadable("an unknown member");
+        }
+        return member.id();
+    }
+}

@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.events;
+
+import io.quorate.logstore.Damage;
+import io.quorate.node.api.ClusterView.SpaceLevel;
+import io.quorate.node.api.EventKind;
+import io.quorate.node.api.LostRecords;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.raft.Membership;
+import io.quorate.raft.RaftEvent;
+import io.quorate.raft.log.NodeId;
+import java.util.TreeMap;
+import java.util.function.LongFunction;
+
+/** Records the events of this node's replicas in the flight recorder. Event loop only. */
+public final class EventObserver implements ReplicaObserver {
+    private final FlightRecorder recorder;
+    private final RefusalCounts refusals;
+    private final LongFunction<String> names;
+    /** Groups that this node leads, and in which generation. */
+    private final TreeMap<Long, Long> led = new TreeMap<>();
+    /** Pre-votes in a row, by group id. The count is removed when the replica starts an election or finds a leader. */
+    private final TreeMap<Long, Long> preVotes = new TreeMap<>();
+
+    /** Pre-votes of peers that this node has refused, counted in the same way. */
+    private final TreeMap<Long, Long> refusedPreVotes = new TreeMap<>();
+
+    /** @param names returns the readable name for a group id */
+    public EventObserver(FlightRecorder recorder, RefusalCounts refusals, LongFunction<String> names) {
+        this.recorder = recorder;
+        this.refusals = refusals;
+        this.names = names;
+    }
+
+    @Override
+    public void onOpened(long groupId, NodeId member, Membership membership) {
+        recorder.record(
+                EventKind.REPLICA_OPENED, groupId, 0, 0, names.apply(groupId) + ", voters " + membership.voters());
+    }
+
+    @Override
+    public void onRaftEvent(long groupId, RaftEvent event) {
+        if (event instanceof RaftEvent.Quiesced || event instanceof RaftEvent.Woken) {
+            return; // Idle groups cause too many of these, and they need no action.
+        }
+        if (event instanceof RaftEvent.BecameCandidate
+                || event instanceof RaftEvent.BecameLeader
+                || event instanceof RaftEvent.FollowsLeader) {
+            preVotes.remove(groupId);
+            refusedPreVotes.remove(groupId);
+        }
+        if (event instanceof RaftEvent.BecameLeader leader) {
+            led.put(groupId, leader.term());
+            record(EventKind.BECAME_LEADER, groupId, event, 0, "log ends at index " + leader.lastIndex());
+        } else if (event instanceof RaftEvent.BecameFollower follower) {
+            Long lost = led.remove(groupId);
+            if (lost != null) {
+                recorder.record(EventKind.LEADERSHIP_LOST, groupId, lost, 0, follower.reason());
+            } else {
+                record(EventKind.BECAME_FOLLOWER, groupId, event, 0, follower.reason());
+            }
+        } else if (event instanceof RaftEvent.FollowsLeader follows) {
+            record(EventKind.FOLLOWS_LEADER, groupId, event, follows.leader().value(), "");
+        } else if (event instanceof RaftEvent.BecamePreCandidate candidate) {
+            onPreVote(groupId, candidate);
+        } else if (event instanceof RaftEvent.BecameCandidate) {
+            record(EventKind.ELECTION_STARTED, groupId, event, 0, "");
+        } else if (event instanceof RaftEvent.VoteGranted granted) {
+            record(EventKind.VOTE_GRANTED, groupId, event, granted.candidate().value(), "");
+        } else if (event instanceof RaftEvent.VoteRefused refused) {
+            record(EventKind.VOTE_REFUSED, groupId, event, refused.candidate().value(), refused.reason());
+        } else if (event instanceof RaftEvent.PreVoteRefused refused) {
+            onPreVoteRefused(groupId, refused);
+        } else if (event instanceof RaftEvent.LogTruncated truncated) {
+            record(EventKind.LOG_TRUNCATED, groupId, event, 0, "from index " + truncated.fromIndex());
+        } else if (event instanceof RaftEvent.AcknowledgedMissing missing) {
+            record(
+                    EventKind.RAFT,
+                    groupId,
+                    event,
+                    missing.leader().value(),
+                    "has acknowledged entries up to index " + missing.acknowledged() + ", and has them up to "
+                            + missing.lastIndex());
+        } else if (event instanceof RaftEvent.MessageDropped message) {
+            record(EventKind.MESSAGE_DROPPED, groupId, event, message.from().value(), message.reason());
+        } else if (event instanceof RaftEvent.TransferStarted transfer) {
+            record(EventKind.RAFT, groupId, event, transfer.target().value(), "hands its leadership over");
+        } else if (event instanceof RaftEvent.TransferAborted transfer) {
+            record(
+                    EventKind.RAFT,
+                    groupId,
+                    event,
+                    transfer.target().value(),
+                    "cancels the handover of its leadership: " + transfer.reason());
+        } else if (event instanceof RaftEvent.MembershipChanged change) {
+            record(EventKind.RAFT, groupId, event, 0, "members are now " + change.membership());
+        } else if (event instanceof RaftEvent.SnapshotInstalled snapshot) {
+            record(EventKind.RAFT, groupId, event, 0, "installed a snapshot that ends with entry " + snapshot.last());
+        } else if (event instanceof RaftEvent.FollowerNeedsSnapshot needs) {
+            record(
+                    EventKind.RAFT,
+                    groupId,
+                    event,
+                    needs.follower().value(),
+                    "lacks entries from index " + needs.lacksFrom() + ", the log begins at " + needs.firstIndex());
+        } else {
+            record(EventKind.RAFT, groupId, event, 0, event.toString());
+        }
+    }
+
+    /** Records only the 1st, 10th, 100th pre-vote and so on, because a replica in a minority retries without end. */
+    private void onPreVote(long groupId, RaftEvent.BecamePreCandidate candidate) {
+        long times = preVotes.merge(groupId, 1L, Long::sum);
+        if (times == 1) {
+            record(EventKind.PRE_VOTE_STARTED, groupId, candidate, 0, candidate.reason());
+        } else if (isPowerOfTen(times)) {
+            record(
+                    EventKind.PRE_VOTE_STARTED,
+                    groupId,
+                    candidate,
+                    0,
+                    candidate.reason() + ", for the " + times + "th time in a row");
+        }
+    }
+
+    private void onPreVoteRefused(long groupId, RaftEvent.PreVoteRefused refused) {
+        long times = refusedPreVotes.merge(groupId, 1L, Long::sum);
+        if (isPowerOfTen(times)) {
+            String again = times == 1 ? "" : ", for the " + times + "th time";
+            record(
+                    EventKind.PRE_VOTE_REFUSED,
+                    groupId,
+                    refused,
+                    refused.candidate().value(),
+                    refused.reason() + again);
+        }
+    }
+
+    private static boolean isPowerOfTen(long number) {
+        long rest = number;
+        while (rest % 10 == 0) {
+            rest /= 10;
+        }
+        return rest == 1;
+    }
+
+    private void record(EventKind kind, long groupId, RaftEvent event, int peer, String detail) {
+        // Raft uses member ids, but operators know node ids.
+        int node = peer == 0 ? 0 : MemberId.node(new NodeId(peer)).value();
+        recorder.record(kind, groupId, event.term(), node, detail);
+    }
+
+    @Override
+    public void onRefused(long groupId, Refusal refusal) {
+        refusals.refused(groupId, refusal);
+    }
+
+    @Override
+    public void onDiskStalled(boolean stalled) {
+        recorder.record(stalled ? EventKind.DISK_STALLED : EventKind.DISK_ANSWERS, 0, "");
+    }
+
+    @Override
+    public void onSpaceLevel(SpaceLevel level) {
+        EventKind kind =
+                switch (level) {
+                    case PLENTY -> EventKind.DISK_HAS_ROOM;
+                    case LOW -> EventKind.DISK_LOW;
+                    case FULL -> EventKind.DISK_FULL;
+                };
+        recorder.record(kind, 0, "");
+    }
+
+    @Override
+    public void onQuarantined(long groupId, NodeId member, Damage damage) {
+        Long lost = led.remove(groupId);
+        if (lost != null) {
+            recorder.record(EventKind.LEADERSHIP_LOST, groupId, lost, 0, "the log is damaged");
+        }
+        recorder.record(
+                EventKind.REPLICA_QUARANTINED,
+                groupId,
+                0,
+                0,
+                String.valueOf(damage.asException().getMessage()));
+    }
+
+    @Override
+    public void onLossAccepted(long groupId, LostRecords lost) {
+        recorder.record(
+                EventKind.LOSS_ACCEPTED,
+                groupId,
+                0,
+                0,
+                lost.firstOffset() == lost.nextOffset()
+                        ? "the log ends before offset " + lost.nextOffset()
+                        : "offsets " + lost.firstOffset() + " to " + (lost.nextOffset() - 1));
+    }
+
+    @Override
+    public void onGroupEvent(long groupId, EventKind kind, String detail) {
+        recorder.record(kind, groupId, 0, 0, detail);
+    }
+
+    @Override
+    public void onSetAside(long groupId, String message) {
+        recorder.record(EventKind.LOG_SET_ASIDE, groupId, 0, 0, message);
+    }
+
+    @Override
+    public void onRepaired(long groupId) {
+        recorder.record(EventKind.REPLICA_REPAIRED, groupId, 0, 0, "");
+    }
+
+    @Override
+    public void onScrubbed(int logs, long sizeBytes, long nanos) {
+        recorder.record(
+                EventKind.SCRUBBED,
+                0,
+                "read " + sizeBytes + " bytes of " + logs + " logs again in " + nanos / 1_000_000_000 + " s");
+    }
+
+    @Override
+    public void onFailed(long groupId, Throwable cause) {
+        Long lost = led.remove(groupId);
+        if (lost != null) {
+            recorder.record(EventKind.LEADERSHIP_LOST, groupId, lost, 0, "the replica has failed");
+        }
+        recorder.record(EventKind.REPLICA_FAILED, groupId, 0, 0, String.valueOf(cause.getMessage()));
+    }
+
+    /** Called once for each partition of a deleted topic. */
+    public void onDeleted(long groupId, String partition) {
+        led.remove(groupId);
+        preVotes.remove(groupId);
+        refusedPreVotes.remove(groupId);
+        recorder.record(EventKind.TOPIC_DELETED, groupId, 0, 0, partition);
+    }
+}

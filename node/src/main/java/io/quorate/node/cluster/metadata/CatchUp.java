@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.metadata;
+
+import io.quorate.node.replication.replica.ReadBarrier;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.seam.EventLoop;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/**
+ * Waits until this node's registry has every change that any node has acknowledged. To find out, it asks the metadata
+ * leader for a read index.
+ *
+ * <p>One question serves all waiting requests and is followed by a pause. So each node asks the leader at most once per
+ * {@link #PAUSE_NANOS}, however many unknown topics its clients name. A request that arrives during a question waits
+ * for the next one, because the current answer may be too old for it. Event loop only.
+ */
+final class CatchUp {
+    static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /** The timeout of a question. A request may wait for two of them, and clients wait for one second. */
+    static final long TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
+
+    /** How long a listing waits. Operators need it most when the metadata leader does not answer. */
+    private static final long BRIEF_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /** One question, and the requests that wait for its answer. */
+    private final class Question implements ReadBarrier.Reader {
+        private final List<Consumer<Boolean>> asking = new ArrayList<>();
+        private boolean answered;
+
+        @Override
+        public void onSafe() {
+            answer(true);
+        }
+
+        @Override
+        public void onUnsafe() {
+            answer(false);
+        }
+
+        private void answer(boolean current) {
+            if (!answered) {
+                answered = true;
+                asking.forEach(then -> loop.execute(() -> then.accept(current)));
+                loop.schedule(PAUSE_NANOS, CatchUp.this::askNext);
+            }
+        }
+    }
+
+    private final Replica replica;
+    private final EventLoop loop;
+    private Question next = new Question();
+    /** True during a question and during the pause after it. */
+    private boolean busy;
+
+    CatchUp(Replica replica, EventLoop loop) {
+        this.replica = replica;
+        this.loop = loop;
+    }
+
+    /** @param then called in a separate task: true if the registry is current, false if no answer came in time */
+    void await(Consumer<Boolean> then) {
+        next.asking.add(then);
+        if (!busy) {
+            askNext();
+        }
+    }
+
+    /** Runs {@code then} once: when the registry is current, or after {@link #BRIEF_NANOS}. */
+    void awaitBriefly(Runnable then) {
+        AtomicBoolean done = new AtomicBoolean();
+        Runnable once = () -> {
+            if (!done.getAndSet(true)) {
+                then.run();
+            }
+        };
+        EventLoop.Timer late = loop.schedule(BRIEF_NANOS, once);
+        await(current -> {
+            late.cancel();
+            once.run();
+        });
+    }
+
+    private void askNext() {
+        busy = !next.asking.isEmpty();
+        if (busy) {
+            Question question = next;
+            next = new Question();
+            if (replica.isRunning()) {
+                loop.schedule(TIMEOUT_NANOS, question::onUnsafe);
+                replica.awaitLinearizable(question);
+            } else {
+                question.onUnsafe();
+            }
+        }
+    }
+}

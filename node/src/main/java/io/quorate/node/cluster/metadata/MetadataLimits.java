@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.metadata;
+
+import io.quorate.node.feature.Feature;
+import io.quorate.node.feature.Features;
+
+/** The size limits of the registry. The state machine checks them, so they must be the same on all nodes. */
+public final class MetadataLimits {
+    public static final int MAX_PARTITIONS_PER_TOPIC = 1_000;
+    /** A node with the default heap can hold a replica of each. */
+    public static final int MAX_PARTITIONS = 12_000;
+    /** Small, because every node is a member of the metadata group. */
+    public static final int MAX_NODES = 9;
+
+    public static final int DEFAULT_REPLICATION_FACTOR = 3;
+
+    private static final int MAX_GROUPS_REPLICAS = 5;
+
+    private static final int MAX_PARTITIONS_AT_LEVEL_0 = 4_000;
+
+    private MetadataLimits() {}
+
+    /** Returns the limit of the cluster. A node of an older release applies the lower one, and all must agree. */
+    static int maxPartitions(Features features) {
+        return features.isOn(Feature.MANY_PARTITIONS) ? MAX_PARTITIONS : MAX_PARTITIONS_AT_LEVEL_0;
+    }
+
+    /** Returns the largest odd number that exceeds neither the default nor the number of nodes. */
+    static int defaultReplicationFactor(int nodes) {
+        return largestReplicationFactor(Math.min(DEFAULT_REPLICATION_FACTOR, nodes));
+    }
+
+    /** Returns the largest odd number that does not exceed the number of nodes. */
+    static int largestReplicationFactor(int nodes) {
+        return nodes % 2 == 1 ? nodes : nodes - 1;
+    }
+
+    /**
+     * Returns the replication of the internal topic. Five nodes get five replicas, so that groups survive as many
+     * failures as a topic there can. Two nodes get two, so that a damaged copy can be repaired.
+     */
+    static int groupsReplicationFactor(int nodes) {
+        return nodes >= MAX_GROUPS_REPLICAS ? MAX_GROUPS_REPLICAS : Math.min(DEFAULT_REPLICATION_FACTOR, nodes);
+    }
+}

@@ -1,0 +1,421 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.metadata;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.feature.Features;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.group.StateMachine;
+import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.node.replication.partition.PartitionRefusals;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.GroupSnapshot;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+
+/**
+ * The registry of nodes, topics, placements and users. Its state depends only on the metadata group's log.
+ *
+ * <p>Invariant: each new partition gets a higher group id, so no id is used twice.
+ */
+public final class MetadataStateMachine implements StateMachine {
+    /** Receives the outcome of each applied change. */
+    public interface Listener {
+        void onOutcome(long requestId, Outcome outcome);
+
+        /** A restored snapshot shows that the topic was deleted. A new topic may have the same name. */
+        default void onGone(TopicState topic) {}
+    }
+
+    private final Listener listener;
+    private final NodeTable nodes = new NodeTable();
+    private final FeatureLevel featureLevel = new FeatureLevel();
+    private final SortedMap<String, TopicState> topics = new TreeMap<>();
+    private AccessState access = new AccessState();
+    private final PartitionIndex index = new PartitionIndex();
+    private long nextGroupId = 1;
+    private int partitions;
+
+    public MetadataStateMachine(Listener listener) {
+        this.listener = listener;
+    }
+
+    /** Returns a read-only view of the nodes, by id. */
+    public SortedMap<NodeId, NodeRecord> nodes() {
+        return nodes.view();
+    }
+
+    /** Features up to this level are on. */
+    public int featureLevel() {
+        return featureLevel.value();
+    }
+
+    /** Returns the users and their rights. A snapshot replaces the object. */
+    public AccessState access() {
+        return access;
+    }
+
+    /** Returns a live view of the features that are on. */
+    public Features features() {
+        return featureLevel;
+    }
+
+    /** Returns a read-only view of the topics, by name. */
+    public SortedMap<String, TopicState> topics() {
+        return Collections.unmodifiableSortedMap(topics);
+    }
+
+    public Optional<TopicState> topic(String name) {
+        return Optional.ofNullable(topics.get(name));
+    }
+
+    /** Returns the topic, or refuses with UNKNOWN_TOPIC. */
+    public Result<TopicState> findTopic(String name) {
+        TopicState topic = topics.get(name);
+        return topic == null ? new Result.Refused<>(PartitionRefusals.unknownTopic(name)) : new Result.Ok<>(topic);
+    }
+
+    /** Looks up the partition. If the client names a group id, the partition must have that id. */
+    public Result<TopicState.PartitionState> findPartition(TopicPartition asked) {
+        if (!hasGiven(asked.groupId())) {
+            return new Result.Refused<>(PartitionRefusals.notHeardOfYet(asked));
+        }
+        Optional<TopicState> topic = topic(asked.topic());
+        if (topic.isEmpty()) {
+            return new Result.Refused<>(PartitionRefusals.unknownTopic(asked.topic()));
+        }
+        Result<TopicState.PartitionState> found = topic.get().findPartition(asked.partition());
+        if (found instanceof Result.Ok<TopicState.PartitionState> state
+                && asked.groupId() != 0
+                && asked.groupId() != state.value().groupId()) {
+            return new Result.Refused<>(
+                    PartitionRefusals.otherGroupId(asked, state.value().groupId()));
+        }
+        return found;
+    }
+
+    /** Returns the partitions of all topics. */
+    public List<TopicState.PartitionState> allPartitions() {
+        List<TopicState.PartitionState> all = new ArrayList<>(partitions);
+        topics.values().forEach(topic -> all.addAll(topic.partitions()));
+        return all;
+    }
+
+    /** Returns the topic and number of the partition with this group id; empty if there is none. */
+    public Optional<GroupName> nameOf(long groupId) {
+        return index.nameOf(groupId);
+    }
+
+    /** Returns a read-only view of the group ids of the partitions that are not settled. */
+    public SortedSet<Long> movingGroups() {
+        return index.moving();
+    }
+
+    /** Returns the topics of users in which some partition has another number of replicas than the topic asks for. */
+    List<TopicState> topicsToResize() {
+        return index.toResize().stream()
+                .map(name -> Objects.requireNonNull(topics.get(name)))
+                .toList();
+    }
+
+    /** Empty if there is no such partition. */
+    public Optional<TopicState.PartitionState> partition(long groupId) {
+        return nameOf(groupId).map(name -> topicOf(name).partitions().get(name.partition()));
+    }
+
+    /** Returns the topic of a name that {@link #nameOf} has just found. */
+    private TopicState topicOf(GroupName name) {
+        return Objects.requireNonNull(topics.get(name.topic()));
+    }
+
+    /** Returns those of the group ids that belong to deleted partitions, as far as the log is applied. */
+    public List<Long> deletedAmong(List<Long> groupIds) {
+
+        return groupIds.stream()
+                .filter(id -> id > 0 && hasGiven(id) && nameOf(id).isEmpty())
+                .toList();
+    }
+
+    /** Whether an applied entry has assigned this group id. The partition may have been deleted since. */
+    public boolean hasGiven(long groupId) {
+        return groupId < nextGroupId;
+    }
+
+    /** Counts the creations and deletions of partitions. */
+    public long partitionChanges() {
+        long created = nextGroupId - 1;
+        return created + (created - partitions);
+    }
+
+    /** Returns the number of partitions of all topics together. */
+    public int partitions() {
+        return partitions;
+    }
+
+    /** @throws UnreadableLogException if the command is not known to this release */
+    @Override
+    public void apply(LogEntry entry) {
+        if (entry.type() == EntryType.COMMAND) {
+            MetadataCodec.Command command = MetadataCodec.decode(entry.payload());
+            listener.onOutcome(command.requestId(), apply(command.change()));
+        } else if (entry.type() != EntryType.NO_OP && entry.type() != EntryType.MEMBERSHIP) {
+            throw new UnreadableLogException(GroupName.METADATA + ": entry " + entry.id() + " is a " + entry.type()
+                    + ", which does not belong in this log or was written by a newer release");
+        }
+    }
+
+    @Override
+    public long nextOffset() {
+        return 0;
+    }
+
+    @Override
+    public long lowWatermark() {
+        return 0;
+    }
+
+    @Override
+    public Frozen freeze() {
+        long next = nextGroupId;
+        int level = featureLevel.value();
+        List<NodeRecord> allNodes = List.copyOf(nodes.view().values());
+        List<TopicState> allTopics = List.copyOf(topics.values());
+        AccessState.Image image = access.image();
+        return () -> RegistryCodec.encode(next, level, allNodes, allTopics, image);
+    }
+
+    @Override
+    public void restore(GroupSnapshot snapshot) {
+        RegistryCodec.Registry registry = RegistryCodec.decode(snapshot.state());
+        List<TopicState> before = List.copyOf(topics.values());
+        nodes.restore(registry.nodes());
+        featureLevel.restore(registry.featureLevel());
+        access = registry.access();
+        topics.clear();
+        before.forEach(index::remove);
+        partitions = 0;
+        registry.topics().forEach(this::put);
+        nextGroupId = registry.nextGroupId();
+
+        for (TopicState topic : before) {
+            if (topic(topic.name())
+                    .filter(now -> groupOf(now) == groupOf(topic))
+                    .isEmpty()) {
+                listener.onGone(topic);
+            }
+        }
+    }
+
+    /** Returns the group id of partition 0, which distinguishes the topic from a deleted one with the same name. */
+    private static long groupOf(TopicState topic) {
+        return topic.partitions().get(0).groupId();
+    }
+
+    private Outcome apply(Change change) {
+        if (change instanceof Change.RegisterNode node) {
+            return nodes.register(node);
+        }
+        if (change instanceof Change.AddNode add) {
+            return nodes.add(add);
+        }
+        if (change instanceof Change.AdmitNode admit) {
+            return admit(admit);
+        }
+        if (change instanceof Change.ChangeNodeState state) {
+            return nodes.change(state);
+        }
+        if (change instanceof Change.MovePartition move) {
+            return move(move);
+        }
+        if (change instanceof Change.SettlePartition settle) {
+            return settle(settle);
+        }
+        if (change instanceof Change.RaiseFeatureLevel raise) {
+            return featureLevel.raise(raise);
+        }
+        if (change instanceof Change.Access security) {
+            return changeAccess(security.change());
+        }
+        if (change instanceof Change.CreateTopic create) {
+            return create(create);
+        }
+        if (change instanceof Change.AlterTopic alter) {
+            return alter(alter);
+        }
+        return delete((Change.DeleteTopic) change);
+    }
+
+    private Outcome changeAccess(AccessChange change) {
+        Result<Integer> result = access.apply(change);
+        return result instanceof Result.Refused<Integer> refused
+                ? new Outcome.Refused(refused.refusal())
+                : new Outcome.AccessChanged(((Result.Ok<Integer>) result).value());
+    }
+
+    private Outcome admit(Change.AdmitNode admit) {
+        NodeRecord before = nodes.view().get(admit.node());
+        Outcome outcome = nodes.admit(admit);
+        boolean lost = outcome instanceof Outcome.NodeChanged changed
+                && (before == null || before.isMember())
+                && !changed.node().equals(before);
+        if (lost) {
+            // The node's replicas are lost. It gets a new tenure in all its partitions at once.
+            for (TopicState topic : List.copyOf(topics.values())) {
+                put(new TopicState(
+                        topic.name(),
+                        topic.replicationFactor(),
+                        topic.settings(),
+                        topic.partitions().stream()
+                                .map(partition -> partition.readmit(admit.node()))
+                                .toList()));
+            }
+        }
+        return outcome;
+    }
+
+    private Outcome move(Change.MovePartition move) {
+        Optional<GroupName> name = nameOf(move.groupId());
+        if (name.isEmpty()) {
+            return new Outcome.Refused(Refusal.of(Reason.UNKNOWN_PARTITION, "the partition was deleted meanwhile"));
+        }
+        TopicState topic = topicOf(name.get());
+        TopicState.PartitionState partition = topic.partitions().get(name.get().partition());
+        if (partition.placement() != move.placement()) {
+            return new Outcome.Refused(ClusterReconciler.busy(partition));
+        }
+        if (partition.placement() >= MemberId.MAX_TENURE) {
+            return new Outcome.Refused(Refusal.of(
+                    Reason.CHANGE_REFUSED,
+                    "the partition was moved " + MemberId.MAX_TENURE + " times, which is the limit"));
+        }
+        TopicState moved = topic.with(name.get().partition(), partition.moveTo(move.nodes(), featureLevel));
+        // The replication of the internal topic follows the size of the cluster.
+        return put(
+                topic.isInternal()
+                        ? new TopicState(topic.name(), move.nodes().size(), topic.settings(), moved.partitions())
+                        : moved);
+    }
+
+    private Outcome settle(Change.SettlePartition settle) {
+        Optional<GroupName> name = nameOf(settle.groupId());
+        Optional<TopicState.PartitionState> partition =
+                partition(settle.groupId()).filter(found -> found.placement() == settle.placement());
+        if (name.isEmpty() || partition.isEmpty()) {
+            return new Outcome.Refused(
+                    Refusal.of(Reason.CHANGE_REFUSED, "the partition's placement has changed meanwhile"));
+        }
+        return put(
+                topicOf(name.get()).with(name.get().partition(), partition.get().settle()));
+    }
+
+    private Outcome create(Change.CreateTopic create) {
+        if (topics.containsKey(create.topic())) {
+            return new Outcome.Refused(topicExists(create.topic()));
+        }
+        Optional<Refusal> tooMany = tooManyPartitions(0, create.placements().size());
+        if (tooMany.isPresent()) {
+            return new Outcome.Refused(tooMany.get());
+        }
+        return put(new TopicState(
+                create.topic(), create.replicationFactor(), create.settings(), withGroups(create.placements())));
+    }
+
+    private Outcome alter(Change.AlterTopic alter) {
+        TopicState topic = topics.get(alter.topic());
+        if (topic == null) {
+            return new Outcome.Refused(PartitionRefusals.unknownTopic(alter.topic()));
+        }
+        int count = topic.partitions().size();
+        // Skip the partitions that were added meanwhile, so that a repeated request adds them only once.
+        int alreadyAdded = alter.partitionsBefore() == 0 ? 0 : Math.max(0, count - alter.partitionsBefore());
+        List<List<NodeId>> added = alter.added()
+                .subList(
+                        Math.min(alreadyAdded, alter.added().size()),
+                        alter.added().size());
+        Optional<Refusal> refusal =
+                checkGroupId(topic, alter.groupId()).or(() -> tooManyPartitions(count, added.size()));
+        if (refusal.isPresent()) {
+            return new Outcome.Refused(refusal.get());
+        }
+        List<TopicState.PartitionState> all = new ArrayList<>(topic.partitions());
+        all.addAll(withGroups(added));
+        int copies = alter.replicationFactor() != 0 ? alter.replicationFactor() : topic.replicationFactor();
+        return put(new TopicState(topic.name(), copies, alter.settings().applyTo(topic.settings()), all));
+    }
+
+    private Outcome delete(Change.DeleteTopic delete) {
+        TopicState topic = topics.get(delete.topic());
+        if (topic == null) {
+            return new Outcome.Refused(PartitionRefusals.unknownTopic(delete.topic()));
+        }
+        Optional<Refusal> wrongGroup = checkGroupId(topic, delete.groupId());
+        if (wrongGroup.isPresent()) {
+            return new Outcome.Refused(wrongGroup.get());
+        }
+        topics.remove(delete.topic());
+        index.remove(topic);
+        partitions -= topic.partitions().size();
+        return new Outcome.TopicDeleted(topic);
+    }
+
+    /** @param groupId the expected group id of partition 0; 0 matches any */
+    private static Optional<Refusal> checkGroupId(TopicState topic, long groupId) {
+        long current = groupOf(topic);
+        return groupId == 0 || groupId == current
+                ? Optional.empty()
+                : Optional.of(PartitionRefusals.otherGroupId(new TopicPartition(topic.name(), 0, groupId), current));
+    }
+
+    private Outcome put(TopicState topic) {
+        TopicState before = topics.put(topic.name(), topic);
+        index.put(topic, before == null ? List.of() : before.partitions());
+        partitions += topic.partitions().size()
+                - (before == null ? 0 : before.partitions().size());
+        return new Outcome.TopicChanged(topic);
+    }
+
+    private List<TopicState.PartitionState> withGroups(List<List<NodeId>> placements) {
+        List<TopicState.PartitionState> created = new ArrayList<>(placements.size());
+        for (List<NodeId> replicas : placements) {
+            created.add(new TopicState.PartitionState(nextGroupId++, replicas));
+        }
+        return created;
+    }
+
+    private static Refusal topicExists(String topic) {
+        return Refusal.of(Reason.TOPIC_EXISTS, "topic \"" + topic + "\" exists already")
+                .with("topic", topic);
+    }
+
+    /** Returns a refusal if {@code added} more partitions would exceed the limit of the topic or of the cluster. */
+    Optional<Refusal> tooManyPartitions(int existing, int added) {
+        if ((long) existing + added > MetadataLimits.MAX_PARTITIONS_PER_TOPIC) {
+            return Optional.of(tooMany("a topic has 1 to " + MetadataLimits.MAX_PARTITIONS_PER_TOPIC
+                    + " partitions, not " + ((long) existing + added)));
+        }
+        int most = MetadataLimits.maxPartitions(featureLevel);
+        if ((long) partitions + added > most) {
+            return Optional.of(tooMany("the cluster has " + partitions + " partitions and allows at most " + most
+                    + (most < MetadataLimits.MAX_PARTITIONS ? " until all its nodes run this release" : "") + "; "
+                    + added + " more are too many"));
+        }
+        return Optional.empty();
+    }
+
+    private static Refusal tooMany(String message) {
+        return Refusal.of(Reason.INVALID_ARGUMENT, message).with("field", "partitions");
+    }
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.metadata;
+
+import io.quorate.node.api.Refusal;
+
+/** The result of applying a {@link Change}. It is the same on every node. */
+public sealed interface Outcome {
+    record TopicChanged(TopicState topic) implements Outcome {}
+
+    record TopicDeleted(TopicState topic) implements Outcome {}
+
+    record NodeChanged(NodeRecord node) implements Outcome {}
+
+    /** @param level the feature level after the change */
+    record FeaturesOn(int level) implements Outcome {}
+
+    /** @param things how many users, tokens or rules were changed */
+    record AccessChanged(int things) implements Outcome {}
+
+    /** Nothing was changed. */
+    record Refused(Refusal refusal) implements Outcome {}
+}

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.metadata;
+
+import io.quorate.node.cluster.metadata.TopicState.PartitionState;
+import io.quorate.node.replication.group.GroupName;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Finds the registry's partitions by group id, and those that move, without a search through all topics. */
+final class PartitionIndex {
+    /** Partitions that were created together have consecutive group ids, so one entry describes all of them. */
+    private record Run(String topic, int firstPartition, int partitions) {}
+
+    /** By the group id of the first partition. */
+    private final NavigableMap<Long, Run> runs = new TreeMap<>();
+
+    private final SortedSet<Long> moving = new TreeSet<>();
+    /** The names of the topics whose number of replicas is being changed. */
+    private final SortedSet<String> toResize = new TreeSet<>();
+
+    /** @param before the partitions that the topic had until now */
+    void put(TopicState topic, List<PartitionState> before) {
+        List<PartitionState> partitions = topic.partitions();
+        int first = 0;
+        for (int next = 1; next <= partitions.size(); next++) {
+            PartitionState partition = partitions.get(next - 1);
+            if (next > before.size() || !partition.equals(before.get(next - 1))) {
+                noteMove(partition);
+            }
+            if (next == partitions.size() || partitions.get(next).groupId() != partition.groupId() + 1) {
+                runs.put(partitions.get(first).groupId(), new Run(topic.name(), first, next - first));
+                first = next;
+            }
+        }
+        if (!topic.isInternal()
+                && partitions.stream().anyMatch(each -> each.target().size() != topic.replicationFactor())) {
+            toResize.add(topic.name());
+        } else {
+            toResize.remove(topic.name());
+        }
+    }
+
+    private void noteMove(PartitionState partition) {
+        if (partition.isSettled()) {
+            moving.remove(partition.groupId());
+        } else {
+            moving.add(partition.groupId());
+        }
+    }
+
+    void remove(TopicState topic) {
+        toResize.remove(topic.name());
+        for (PartitionState partition : topic.partitions()) {
+            runs.remove(partition.groupId());
+            moving.remove(partition.groupId());
+        }
+    }
+
+    Optional<GroupName> nameOf(long groupId) {
+        Map.Entry<Long, Run> found = runs.floorEntry(groupId);
+        if (found == null || groupId - found.getKey() >= found.getValue().partitions()) {
+            return Optional.empty();
+        }
+        Run run = found.getValue();
+        return Optional.of(
+                new GroupName(groupId, run.topic(), run.firstPartition() + (int) (groupId - found.getKey())));
+    }
+
+    SortedSet<String> toResize() {
+        return Collections.unmodifiableSortedSet(toResize);
+    }
+
+    SortedSet<Long> moving() {
+        return Collections.unmodifiableSortedSet(moving);
+    }
+}

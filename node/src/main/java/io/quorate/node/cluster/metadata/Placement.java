@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.metadata;
+
+import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/**
+ * Chooses the nodes for new partitions. It takes the nodes that hold the fewest replicas. Among them, the
+ * node that is preferred leader least often comes first. Ties are broken by id, so the same registry always gives the
+ * same placement.
+ */
+public final class Placement {
+    private final NavigableMap<NodeId, Integer> replicas = new TreeMap<>();
+    /** How often each node is the preferred leader. */
+    private final NavigableMap<NodeId, Integer> preferredLeaders = new TreeMap<>();
+
+    /**
+     * @param nodes the nodes that may hold replicas
+     * @param existing the nodes of each existing partition, with the preferred leader first
+     */
+    public Placement(Iterable<NodeId> nodes, Iterable<List<NodeId>> existing) {
+
+        for (NodeId node : nodes) {
+            replicas.put(node, 0);
+            preferredLeaders.put(node, 0);
+        }
+        for (List<NodeId> partition : existing) {
+            count(partition);
+        }
+    }
+
+    private void count(List<NodeId> partition) {
+        for (NodeId node : partition) {
+            replicas.computeIfPresent(node, (n, count) -> count + 1);
+        }
+        preferredLeaders.computeIfPresent(partition.get(0), (n, count) -> count + 1);
+    }
+
+    /**
+     * Places one more partition.
+     *
+     * @param replicationFactor from 1 to the number of nodes
+     */
+    public List<NodeId> place(int replicationFactor) {
+        List<NodeId> byLoad = new ArrayList<>(replicas.keySet());
+        byLoad.sort(Comparator.comparing((NodeId node) -> replicas.getOrDefault(node, 0))
+                .thenComparing(preferredLeaders::get));
+        List<NodeId> chosen = byLoad.subList(0, replicationFactor);
+        chosen.sort(Comparator.comparing((NodeId node) -> preferredLeaders.getOrDefault(node, 0))
+                .thenComparing(node -> node));
+        List<NodeId> placed = List.copyOf(chosen);
+        count(placed);
+        return placed;
+    }
+
+    public List<List<NodeId>> place(int partitions, int replicationFactor) {
+        List<List<NodeId>> placed = new ArrayList<>(partitions);
+        for (int partition = 0; partition < partitions; partition++) {
+            placed.add(place(replicationFactor));
+        }
+        return placed;
+    }
+}

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.metadata;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.quorate.internal.v1.MetadataState;
+import io.quorate.internal.v1.RegisteredNode;
+import io.quorate.internal.v1.RegisteredNodeState;
+import io.quorate.internal.v1.RegisteredPartition;
+import io.quorate.internal.v1.RegisteredTopic;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.security.AccessCodec;
+import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.Payload;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.OptionalInt;
+
+/** Encodes and decodes snapshots of the registry as {@code quorate.internal.v1.MetadataState}. */
+final class RegistryCodec {
+    /** Written while the feature level is 0, so that releases without feature levels can read the snapshot. */
+    private static final int VERSION = 2;
+
+    /** Written once the feature level is above 0. */
+    private static final int VERSION_WITH_LEVEL = 3;
+
+    /** Written once security was used. A release that skipped that part would open the cluster to everybody. */
+    private static final int VERSION_WITH_ACCESS = 4;
+
+    /** Only read. It has no node states and no moves: all nodes are active, and all partitions have their founders. */
+    private static final int VERSION_WITHOUT_MEMBERS = 1;
+
+    /** The contents of a snapshot. */
+    record Registry(
+            long nextGroupId, int featureLevel, List<NodeRecord> nodes, List<TopicState> topics, AccessState access) {}
+
+    private RegistryCodec() {}
+
+    static Payload encode(
+            long nextGroupId,
+            int featureLevel,
+            Collection<NodeRecord> nodes,
+            Collection<TopicState> topics,
+            AccessState.Image access) {
+        MetadataState.Builder state = MetadataState.newBuilder()
+                .setVersion(featureLevel == 0 ? VERSION : VERSION_WITH_LEVEL)
+                .setFeatureLevel(featureLevel)
+                .setNextGroupId(nextGroupId);
+        if (access.revision() > 0) {
+            state.setVersion(VERSION_WITH_ACCESS).setAccess(AccessCodec.encode(access));
+        }
+        for (NodeRecord node : nodes) {
+            state.addNodes(RegisteredNode.newBuilder()
+                    .setNodeId(node.node().value())
+                    .setClientAddress(node.clientAddress())
+                    .setIncarnation(node.incarnation())
+                    .setPeerAddress(node.peerAddress())
+                    .setAdmission(node.admission())
+                    .setState(encode(node.state())));
+        }
+        for (TopicState topic : topics) {
+            state.addTopics(encode(topic));
+        }
+        return Payload.wrap(state.build().toByteArray());
+    }
+
+    private static RegisteredTopic.Builder encode(TopicState topic) {
+        RegisteredTopic.Builder encoded = RegisteredTopic.newBuilder()
+                .setTopic(topic.name())
+                .setReplicationFactor(topic.replicationFactor())
+                .setMaxBatchBytes(topic.settings().maxBatchBytes())
+                .setRetentionMs(topic.settings().retentionMillis())
+                .setRetentionBytes(topic.settings().retentionBytes());
+        for (TopicState.PartitionState partition : topic.partitions()) {
+            RegisteredPartition.Builder members = encoded.addPartitionsBuilder()
+                    .setGroupId(partition.groupId())
+                    .setPlacement(partition.placement());
+            partition.joiningSince().ifPresent(members::setJoiningSince);
+            partition.target().forEach(member -> members.addTarget(member.value()));
+            partition.founders().forEach(member -> members.addFounders(member.value()));
+            partition.holders().forEach(member -> members.addHolders(member.value()));
+        }
+        return encoded;
+    }
+
+    /** @throws UnreadableLogException if this release cannot read the snapshot */
+    static Registry decode(Payload payload) {
+        try {
+            return read(payload);
+        } catch (IllegalArgumentException unreadable) {
+            throw new UnreadableLogException(unreadable);
+        }
+    }
+
+    private static Registry read(Payload payload) {
+        MetadataState state;
+        try {
+            state = MetadataState.parseFrom(
+                    CodedInputStream.newInstance(payload.array(), payload.arrayOffset(), payload.size()));
+        } catch (InvalidProtocolBufferException malformed) {
+            throw new IllegalArgumentException("malformed registry: " + malformed.getMessage(), malformed);
+        } catch (IOException impossible) {
+            throw new IllegalStateException("reading from an array", impossible);
+        }
+        if (state.getVersion() < VERSION_WITHOUT_MEMBERS || state.getVersion() > VERSION_WITH_ACCESS) {
+            throw new IllegalArgumentException("a registry of version " + Integer.toUnsignedString(state.getVersion())
+                    + ", this release knows " + VERSION_WITH_ACCESS + "; a newer one wrote it");
+        }
+        FeatureLevel.check(state.getFeatureLevel());
+        List<NodeRecord> nodes = new ArrayList<>(state.getNodesCount());
+        for (RegisteredNode node : state.getNodesList()) {
+            nodes.add(new NodeRecord(
+                    new NodeId(node.getNodeId()),
+                    node.getClientAddress(),
+                    node.getPeerAddress(),
+                    node.getIncarnation(),
+                    node.getAdmission(),
+                    state.getVersion() == VERSION_WITHOUT_MEMBERS ? NodeRecord.State.ACTIVE : decode(node.getState())));
+        }
+        List<TopicState> topics = new ArrayList<>(state.getTopicsCount());
+        for (RegisteredTopic topic : state.getTopicsList()) {
+            topics.add(decode(topic));
+        }
+        AccessState access =
+                state.hasAccess() ? new AccessState(AccessCodec.decode(state.getAccess())) : new AccessState();
+        return new Registry(state.getNextGroupId(), state.getFeatureLevel(), nodes, topics, access);
+    }
+
+    private static TopicState decode(RegisteredTopic topic) {
+        List<TopicState.PartitionState> partitions = new ArrayList<>(topic.getPartitionsCount());
+        for (RegisteredPartition partition : topic.getPartitionsList()) {
+            boolean neverMoved = partition.getFoundersCount() == 0;
+            partitions.add(new TopicState.PartitionState(
+                    partition.getGroupId(),
+                    members(neverMoved ? partition.getTargetList() : partition.getFoundersList()),
+                    members(neverMoved ? partition.getTargetList() : partition.getHoldersList()),
+                    members(partition.getTargetList()),
+                    partition.getPlacement(),
+                    partition.hasJoiningSince() ? OptionalInt.of(partition.getJoiningSince()) : OptionalInt.empty()));
+        }
+        return new TopicState(
+                topic.getTopic(),
+                topic.getReplicationFactor(),
+                new TopicSettings(topic.getMaxBatchBytes(), topic.getRetentionMs(), topic.getRetentionBytes()),
+                partitions);
+    }
+
+    private static List<NodeId> members(List<Integer> values) {
+        return values.stream().map(NodeId::new).toList();
+    }
+
+    static RegisteredNodeState encode(NodeRecord.State state) {
+        return switch (state) {
+            case ADDED -> RegisteredNodeState.REGISTERED_NODE_STATE_ADDED;
+            case ACTIVE -> RegisteredNodeState.REGISTERED_NODE_STATE_ACTIVE;
+            case LEAVING -> RegisteredNodeState.REGISTERED_NODE_STATE_LEAVING;
+            case REMOVED -> RegisteredNodeState.REGISTERED_NODE_STATE_REMOVED;
+        };
+    }
+
+    /** @throws IllegalArgumentException if this release does not know the state */
+    static NodeRecord.State decode(RegisteredNodeState state) {
+        return switch (state) {
+            case REGISTERED_NODE_STATE_ADDED -> NodeRecord.State.ADDED;
+            case REGISTERED_NODE_STATE_ACTIVE -> NodeRecord.State.ACTIVE;
+            case REGISTERED_NODE_STATE_LEAVING -> NodeRecord.State.LEAVING;
+            case REGISTERED_NODE_STATE_REMOVED -> NodeRecord.State.REMOVED;
+            case REGISTERED_NODE_STATE_UNSPECIFIED, UNRECOGNIZED ->
+                throw new IllegalArgumentException("this release does not know the state of a node");
+        };
+    }
+}

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.metadata;
+
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.feature.Features;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.partition.PartitionRefusals;
+import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+
+/**
+ * A topic in the registry.
+ *
+ * @param settings the settings as requested; a value of 0 means the cluster's default
+ * @param partitions indexed by partition number
+ */
+public record TopicState(String name, int replicationFactor, TopicSettings settings, List<PartitionState> partitions) {
+    /**
+     * The current and the wanted members of a partition.
+     *
+     * <pre>
+     *   settled: holders = target ──move──► holders = old holders ∪ target ──the group has changed──► settled
+     * </pre>
+     *
+     * <p>Invariant: the holders include every member that the group's Raft membership may name. So the log of any other
+     * member may be deleted. That member never returns, because a node that gets a replica again gets a new tenure.
+     *
+     * @param founders the members before the group's first change
+     * @param holders the members whose logs must be kept, sorted by id
+     * @param target the wanted members; the first is the preferred leader
+     * @param placement the version, which rises with each change of the target; a new member gets it as its tenure
+     * @param joiningSince the first tenure whose members may not be voters yet. The holders cannot show a move that
+     *     only adds members. Always empty below feature level 2, where such a move counts as settled at once
+     */
+    public record PartitionState(
+            long groupId,
+            List<NodeId> founders,
+            List<NodeId> holders,
+            List<NodeId> target,
+            int placement,
+            OptionalInt joiningSince) {
+        public PartitionState {
+            founders = List.copyOf(founders);
+            holders = holders.stream().sorted().distinct().toList();
+            target = List.copyOf(target);
+        }
+
+        /** Creates a new partition on these nodes. The first is the preferred leader. */
+        public PartitionState(long groupId, List<NodeId> replicas) {
+            this(groupId, replicas, replicas, replicas, 0, OptionalInt.empty());
+        }
+
+        /** Returns the nodes of the target. The first is the preferred leader. */
+        public List<NodeId> replicas() {
+            return target.stream().map(MemberId::node).toList();
+        }
+
+        /** Returns the newest member on a node. Any older members there have lost their disk. */
+        public Optional<NodeId> memberOn(NodeId node) {
+            return holders.stream()
+                    .filter(member -> MemberId.node(member).equals(node))
+                    .max(Comparator.naturalOrder());
+        }
+
+        /** Whether no move is in progress. */
+        public boolean isSettled() {
+            return placement == 0
+                    || joiningSince.isEmpty()
+                            && holders.equals(target.stream().sorted().toList());
+        }
+
+        /** Returns the nodes whose replica is being removed. */
+        public List<NodeId> leaving() {
+            return isSettled()
+                    ? List.of()
+                    : holders.stream()
+                            .filter(member -> !target.contains(member))
+                            .map(MemberId::node)
+                            .distinct()
+                            .toList();
+        }
+
+        /** Returns the nodes whose replica is being added. */
+        public List<NodeId> joining() {
+            return isSettled()
+                    ? List.of()
+                    : target.stream()
+                            .filter(member -> MemberId.tenure(member) >= joiningSince.orElse(placement))
+                            .map(MemberId::node)
+                            .toList();
+        }
+
+        /** Sets a new target, even during a move. The placement version must be below {@link MemberId#MAX_TENURE}. */
+        PartitionState moveTo(List<NodeId> nodes, Features features) {
+            List<NodeId> wanted = new ArrayList<>(nodes.size());
+            for (NodeId node : nodes) {
+                wanted.add(memberOn(node).orElseGet(() -> MemberId.of(node, placement + 1)));
+            }
+            TreeSet<NodeId> all = new TreeSet<>(holders);
+            all.addAll(wanted);
+            // A member that was leaving joins too, because the group may have removed it already.
+            IntStream joining =
+                    wanted.stream().filter(member -> !target.contains(member)).mapToInt(MemberId::tenure);
+            OptionalInt since = features.isOn(Feature.REPLICA_COUNT)
+                    ? IntStream.concat(joiningSince.stream(), joining).min()
+                    : OptionalInt.empty();
+            return new PartitionState(groupId, founders, List.copyOf(all), wanted, placement + 1, since);
+        }
+
+        /** Replaces the member on a node that has lost its disk by a new member on the same node. */
+        PartitionState readmit(NodeId node) {
+            Optional<NodeId> lost = memberOn(node);
+            if (lost.isEmpty()) {
+                return this;
+            }
+            NodeId newcomer = MemberId.of(node, placement + 1);
+            List<NodeId> wanted = new ArrayList<>(target);
+            wanted.replaceAll(member -> MemberId.node(member).equals(node) ? newcomer : member);
+            TreeSet<NodeId> all = new TreeSet<>(holders);
+            all.addAll(wanted);
+            // Added even if the node was leaving. If a later move picks the node again, it must not get its old tenure.
+            all.add(newcomer);
+            return new PartitionState(groupId, founders, List.copyOf(all), wanted, placement + 1, joiningSince);
+        }
+
+        /** Completes a move: only the target members remain holders. */
+        PartitionState settle() {
+            return new PartitionState(groupId, founders, target, target, placement, OptionalInt.empty());
+        }
+    }
+
+    public TopicState {
+        partitions = List.copyOf(partitions);
+    }
+
+    /** Whether the cluster keeps this topic for itself. */
+    public boolean isInternal() {
+        return TopicName.isInternal(name);
+    }
+
+    /** Returns the partition with this number, or refuses with UNKNOWN_PARTITION. */
+    public Result<PartitionState> findPartition(int number) {
+        return number < 0 || number >= partitions.size()
+                ? new Result.Refused<>(
+                        PartitionRefusals.unknownPartition(new TopicPartition(name, number), partitions.size()))
+                : new Result.Ok<>(partitions.get(number));
+    }
+
+    TopicState with(int partition, PartitionState changed) {
+        List<PartitionState> all = new ArrayList<>(partitions);
+        all.set(partition, changed);
+        return new TopicState(name, replicationFactor, settings, all);
+    }
+}

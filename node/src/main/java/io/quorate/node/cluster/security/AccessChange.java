@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.security;
+
+import io.quorate.node.api.SecurityMode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+
+/**
+ * A change of the {@link AccessState}, as one entry of the registry's log. The proposer checks the form of the names
+ * and supplies salts, hashes and times, so that every node applies the change in the same way.
+ */
+public sealed interface AccessChange {
+    /** Returns the change that a {@link Once} carries, or else this one. */
+    default AccessChange unwrapped() {
+        return this instanceof Once once ? once.change() : this;
+    }
+
+    /**
+     * A change that its client may send several times. Only the first copy that changes something counts.
+     *
+     * @param key the same for all copies, and for no other request
+     */
+    record Once(String key, AccessChange change) implements AccessChange {}
+
+    /**
+     * Creates the first administrator. It does nothing if the cluster has ever had a user.
+     *
+     * @param closes whether it also switches security on
+     */
+    record Bootstrap(String user, Scram password, boolean closes) implements AccessChange {}
+
+    /** @param by the user who asks; empty without a login */
+    record SetMode(SecurityMode mode, String by) implements AccessChange {}
+
+    record CreateUser(String user, boolean administrator, Optional<Scram> password, List<String> sans)
+            implements AccessChange {
+        User withId(long id) {
+            return new User(
+                    user,
+                    id,
+                    true,
+                    administrator,
+                    password.stream().toList(),
+                    sans.stream().distinct().toList());
+        }
+    }
+
+    /** @param keepPasswords how many of the newest passwords stay valid; empty for all */
+    record AlterUser(
+            String user,
+            Optional<Boolean> enabled,
+            Optional<Boolean> administrator,
+            List<String> addSans,
+            List<String> removeSans,
+            OptionalInt keepPasswords)
+            implements AccessChange {
+        User applyTo(User before) {
+            Stream<String> keptSans = before.sans().stream().filter(san -> !removeSans.contains(san));
+            return new User(
+                    user,
+                    before.id(),
+                    enabled.orElse(before.enabled()),
+                    administrator.orElse(before.administrator()),
+                    before.passwords().stream()
+                            .limit(keepPasswords.orElse(Integer.MAX_VALUE))
+                            .toList(),
+                    Stream.concat(keptSans, addSans.stream()).distinct().toList());
+        }
+    }
+
+    record SetPassword(String user, Scram password, boolean keepPrevious) implements AccessChange {
+        User applyTo(User before) {
+            List<Scram> passwords = new ArrayList<>(keepPrevious ? before.passwords() : List.of());
+            passwords.add(0, password);
+            return new User(user, before.id(), before.enabled(), before.administrator(), passwords, before.sans());
+        }
+    }
+
+    record DeleteUser(String user) implements AccessChange {}
+
+    /** If a limit is reached, it first drops the tokens that had expired when this one was created. */
+    record CreateToken(Token token) implements AccessChange {}
+
+    record RevokeToken(String id) implements AccessChange {}
+
+    record AddRules(List<Rule> rules) implements AccessChange {}
+
+    record RemoveRules(List<Rule> rules) implements AccessChange {}
+
+    /** An empty limit stays as it is, and 0 removes a limit. */
+    record SetQuota(
+            String principal,
+            OptionalLong writeBytesPerSecond,
+            OptionalLong readBytesPerSecond,
+            OptionalLong requestsPerSecond,
+            OptionalLong connections)
+            implements AccessChange {
+        Quota applyTo(Quota quota) {
+            return new Quota(
+                    writeBytesPerSecond.orElse(quota.writeBytesPerSecond()),
+                    readBytesPerSecond.orElse(quota.readBytesPerSecond()),
+                    requestsPerSecond.orElse(quota.requestsPerSecond()),
+                    connections.orElse(quota.connections()));
+        }
+    }
+}

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.security;
+
+import static io.quorate.node.cluster.security.AccessMessages.fromProto;
+import static io.quorate.node.cluster.security.AccessMessages.toProto;
+
+import com.google.protobuf.ByteString;
+import io.quorate.internal.v1.AccessCommand;
+import io.quorate.internal.v1.BootstrapCommand;
+import io.quorate.internal.v1.SetPasswordCommand;
+import io.quorate.internal.v1.StoredAccess;
+import io.quorate.internal.v1.StoredPassword;
+import io.quorate.internal.v1.StoredRules;
+import io.quorate.internal.v1.StoredToken;
+import io.quorate.internal.v1.StoredUser;
+import io.quorate.raft.log.Payload;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Encodes and decodes the changes and snapshots of the {@link AccessState}. A message of a newer release causes an
+ * {@link IllegalArgumentException}.
+ */
+public final class AccessCodec {
+    private AccessCodec() {}
+
+    public static AccessCommand encode(AccessChange change) {
+        if (change instanceof AccessChange.Once once) {
+            return encode(once.change()).toBuilder().setRequestKey(once.key()).build();
+        }
+        AccessCommand.Builder command = AccessCommand.newBuilder();
+        if (change instanceof AccessChange.Bootstrap first) {
+            command.getBootstrapBuilder()
+                    .setUser(first.user())
+                    .setPassword(encode(first.password()))
+                    .setCloses(first.closes());
+        } else if (change instanceof AccessChange.SetMode set) {
+            command.getSetModeBuilder().setMode(toProto(set.mode())).setBy(set.by());
+        } else if (change instanceof AccessChange.CreateUser create) {
+            command.setCreateUser(encode(create.withId(0)));
+        } else if (change instanceof AccessChange.AlterUser alter) {
+            command.setAlterUser(toProto(alter));
+        } else if (change instanceof AccessChange.SetPassword set) {
+            command.getSetPasswordBuilder()
+                    .setUser(set.user())
+                    .setPassword(encode(set.password()))
+                    .setKeepPrevious(set.keepPrevious());
+        } else if (change instanceof AccessChange.DeleteUser delete) {
+            command.setDeleteUser(delete.user());
+        } else if (change instanceof AccessChange.CreateToken create) {
+            command.setCreateToken(encode(create.token()));
+        } else if (change instanceof AccessChange.RevokeToken revoke) {
+            command.setRevokeToken(revoke.id());
+        } else if (change instanceof AccessChange.AddRules add) {
+            command.setAddRules(encode(add.rules()));
+        } else if (change instanceof AccessChange.RemoveRules remove) {
+            command.setRemoveRules(encode(remove.rules()));
+        } else {
+            command.setSetQuota(toProto((AccessChange.SetQuota) change));
+        }
+        return command.build();
+    }
+
+    public static AccessChange decode(AccessCommand command) {
+        AccessChange change = changeIn(command);
+        return command.getRequestKey().isEmpty() ? change : new AccessChange.Once(command.getRequestKey(), change);
+    }
+
+    private static AccessChange changeIn(AccessCommand command) {
+        return switch (command.getCommandCase()) {
+            case BOOTSTRAP -> {
+                BootstrapCommand first = command.getBootstrap();
+                yield new AccessChange.Bootstrap(first.getUser(), decode(first.getPassword()), first.getCloses());
+            }
+            case SET_MODE ->
+                new AccessChange.SetMode(
+                        fromProto(command.getSetMode().getMode()),
+                        command.getSetMode().getBy());
+            case CREATE_USER -> {
+                User user = decode(command.getCreateUser());
+                yield new AccessChange.CreateUser(
+                        user.name(),
+                        user.administrator(),
+                        user.passwords().stream().findFirst(),
+                        user.sans());
+            }
+            case ALTER_USER -> fromProto(command.getAlterUser());
+            case SET_PASSWORD -> {
+                SetPasswordCommand set = command.getSetPassword();
+                yield new AccessChange.SetPassword(set.getUser(), decode(set.getPassword()), set.getKeepPrevious());
+            }
+            case DELETE_USER -> new AccessChange.DeleteUser(command.getDeleteUser());
+            case CREATE_TOKEN -> new AccessChange.CreateToken(decode(command.getCreateToken()));
+            case REVOKE_TOKEN -> new AccessChange.RevokeToken(command.getRevokeToken());
+            case ADD_RULES -> new AccessChange.AddRules(decode(command.getAddRules()));
+            case REMOVE_RULES -> new AccessChange.RemoveRules(decode(command.getRemoveRules()));
+            case SET_QUOTA -> fromProto(command.getSetQuota());
+            case COMMAND_NOT_SET ->
+                throw new IllegalArgumentException(
+                        "a change of users or rights that this release does not know; a newer one wrote it");
+        };
+    }
+
+    public static StoredAccess encode(AccessState.Image image) {
+        StoredAccess.Builder stored = StoredAccess.newBuilder()
+                .setRevision(image.revision())
+                .setLastUserId(image.lastUserId())
+                .setMode(toProto(image.mode()))
+                .setRules(encode(image.rules()));
+        image.users().forEach(user -> stored.addUsers(encode(user)));
+        image.tokens().forEach(token -> stored.addTokens(encode(token)));
+        image.quotas().forEach((principal, quota) -> stored.addQuotas(toProto(principal, quota)));
+        image.requests()
+                .forEach(done -> stored.addRequestsBuilder().setKey(done.key()).setThings(done.things()));
+        return stored.build();
+    }
+
+    public static AccessState.Image decode(StoredAccess stored) {
+        SortedMap<String, Quota> quotas = new TreeMap<>();
+        stored.getQuotasList()
+                .forEach(quota ->
+                        quotas.put(quota.getPrincipal(), fromProto(quota).applyTo(Quota.NONE)));
+        return new AccessState.Image(
+                stored.getRevision(),
+                stored.getLastUserId(),
+                fromProto(stored.getMode()),
+                stored.getUsersList().stream().map(AccessCodec::decode).toList(),
+                stored.getTokensList().stream().map(AccessCodec::decode).toList(),
+                decode(stored.getRules()),
+                quotas,
+                stored.getRequestsList().stream()
+                        .map(done -> new AccessState.Done(done.getKey(), done.getThings()))
+                        .toList());
+    }
+
+    private static StoredUser encode(User user) {
+        return StoredUser.newBuilder()
+                .setName(user.name())
+                .setId(user.id())
+                .setDisabled(!user.enabled())
+                .setAdministrator(user.administrator())
+                .addAllPasswords(
+                        user.passwords().stream().map(AccessCodec::encode).toList())
+                .addAllSans(user.sans())
+                .build();
+    }
+
+    private static User decode(StoredUser user) {
+        return new User(
+                user.getName(),
+                user.getId(),
+                !user.getDisabled(),
+                user.getAdministrator(),
+                user.getPasswordsList().stream().map(AccessCodec::decode).toList(),
+                user.getSansList());
+    }
+
+    private static StoredPassword encode(Scram password) {
+        return StoredPassword.newBuilder()
+                .setSalt(encode(password.salt()))
+                .setIterations(password.iterations())
+                .setStoredKey(encode(password.storedKey()))
+                .setServerKey(encode(password.serverKey()))
+                .build();
+    }
+
+    private static Scram decode(StoredPassword password) {
+        return new Scram(
+                decode(password.getSalt()),
+                password.getIterations(),
+                decode(password.getStoredKey()),
+                decode(password.getServerKey()));
+    }
+
+    private static StoredToken encode(Token token) {
+        return StoredToken.newBuilder()
+                .setToken(toProto(token))
+                .setHash(encode(token.hash()))
+                .setSan(token.san())
+                .build();
+    }
+
+    private static Token decode(StoredToken stored) {
+        io.quorate.v1.Token token = stored.getToken();
+        return new Token(
+                token.getId(),
+                token.getUser(),
+                decode(stored.getHash()),
+                token.getCreatedMs(),
+                token.getExpiresMs(),
+                token.getDescription(),
+                stored.getSan());
+    }
+
+    private static StoredRules encode(List<Rule> rules) {
+        return StoredRules.newBuilder().addAllRules(toProto(rules)).build();
+    }
+
+    private static List<Rule> decode(StoredRules stored) {
+        return stored.getRulesList().stream().map(AccessMessages::fromProto).toList();
+    }
+
+    private static ByteString encode(Payload bytes) {
+        return ByteString.copyFrom(bytes.asReadOnlyBuffer());
+    }
+
+    private static Payload decode(ByteString bytes) {
+        return Payload.wrap(bytes.toByteArray());
+    }
+}

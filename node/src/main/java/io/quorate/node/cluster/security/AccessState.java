@@ -1,0 +1,373 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.security;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.SecurityMode;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * The users, tokens, rules, quotas and security mode of a cluster. It is a part of the registry, and depends only on
+ * the changes that were applied.
+ *
+ * <p>Invariants: every token, rule and quota belongs to an existing user or to {@link User#EVERY}. The SAN of a token is one of its user's. While security is
+ * on, some enabled user may alter the cluster. Event loop only.
+ */
+public final class AccessState {
+    /** An immutable copy of the state, for a snapshot. */
+    public record Image(
+            long revision,
+            long lastUserId,
+            SecurityMode mode,
+            List<User> users,
+            List<Token> tokens,
+            List<Rule> rules,
+            SortedMap<String, Quota> quotas,
+            List<Done> requests) {}
+
+    /** The result of an {@link AccessChange.Once}. */
+    public record Done(String key, int things) {}
+
+    private final UserTable users = new UserTable();
+    private final TokenTable tokens = new TokenTable();
+    private final RuleTable rules = new RuleTable();
+    private final SortedMap<String, Quota> quotas = new TreeMap<>();
+
+    /** By key, the oldest first. */
+    private final Map<String, Done> requests = new LinkedHashMap<>();
+
+    private SecurityMode mode = SecurityMode.OFF;
+    private long revision;
+    private long lastUserId;
+
+    /** Creates the state of a new cluster. */
+    public AccessState() {}
+
+    public AccessState(Image image) {
+        revision = image.revision();
+        lastUserId = image.lastUserId();
+        mode = image.mode();
+        image.users().forEach(users::put);
+        image.tokens().forEach(tokens::put);
+        image.rules().forEach(rules::add);
+        quotas.putAll(image.quotas());
+        image.requests().forEach(done -> requests.put(done.key(), done));
+    }
+
+    public Image image() {
+        return new Image(
+                revision, lastUserId, mode, users(), tokens(), rules(), quotas(), List.copyOf(requests.values()));
+    }
+
+    // ---- questions
+
+    public SecurityMode mode() {
+        return mode;
+    }
+
+    /** Counts the changes. Two nodes with the same revision make the same decisions. */
+    public long revision() {
+        return revision;
+    }
+
+    /** Whether the cluster has a user, or a mode other than off. */
+    public boolean isInUse() {
+        return mode != SecurityMode.OFF || !users.all().isEmpty();
+    }
+
+    public boolean hasHadUser() {
+        return lastUserId > 0;
+    }
+
+    public Optional<User> user(String name) {
+        return users.named(name);
+    }
+
+    /** Returns the user, or the refusal for an unknown one. */
+    public Result<User> findUser(String name) {
+        return users.find(name);
+    }
+
+    /** @param san "uri:", "dns:" or "email:", and the value from a certificate */
+    public Optional<User> userBySan(String san) {
+        return users.withSan(User.normalSan(san));
+    }
+
+    public List<User> users() {
+        return List.copyOf(users.all());
+    }
+
+    /** The token may have expired. */
+    public Optional<Token> token(String id) {
+        return tokens.withId(id);
+    }
+
+    public List<Token> tokens() {
+        return tokens.all();
+    }
+
+    public List<Rule> rules() {
+        return rules.all();
+    }
+
+    public List<Rule> rulesOf(String principal) {
+        return rules.of(principal);
+    }
+
+    /** Returns a copy of the quotas as they were set, by principal. */
+    public SortedMap<String, Quota> quotas() {
+        return new TreeMap<>(quotas);
+    }
+
+    /** Returns the limits that apply to a user. Administrators are free of the default, so that they can correct it. */
+    public Quota quotaOf(String name) {
+        Quota own = quotas.getOrDefault(name, Quota.NONE);
+        boolean hasDefault = user(name).filter(user -> !user.administrator()).isPresent();
+        return hasDefault ? own.or(quotas.getOrDefault(User.EVERY, Quota.NONE)) : own;
+    }
+
+    /**
+     * Decides as if security were on.
+     *
+     * @param name the user; empty for a caller without a login
+     */
+    public Decision decide(String name, Operation operation, Resource resource) {
+        Optional<User> user = user(name);
+        if (user.isEmpty()) {
+            return Decision.of(name.isEmpty() ? Decision.Cause.NO_LOGIN : Decision.Cause.UNKNOWN_USER);
+        }
+        if (!user.get().enabled()) {
+            return Decision.of(Decision.Cause.DISABLED);
+        }
+        Decision.Cause withoutRule = user.get().administrator() ? Decision.Cause.ADMINISTRATOR : Decision.Cause.NO_RULE;
+        return rules.deciding(name, operation, resource).map(Decision::by).orElseGet(() -> Decision.of(withoutRule));
+    }
+
+    /** Whether the user would be allowed if no rule denied anything. */
+    public boolean grants(String name, Operation operation, Resource resource) {
+        return user(name).filter(User::administrator).isPresent()
+                || Stream.of(name, User.EVERY)
+                        .flatMap(principal -> rules.of(principal).stream())
+                        .anyMatch(rule -> !rule.deny() && rule.covers(operation, resource));
+    }
+
+    // ---- changes
+
+    /** Applies a committed change, and returns how many things it has changed. Only the registry calls this. */
+    public Result<Integer> apply(AccessChange change) {
+        if (change instanceof AccessChange.Once once) {
+            Done earlier = requests.get(once.key());
+            return earlier != null ? changed(earlier.things()) : remember(once.key(), apply(once.change()));
+        }
+        Result<Integer> result = dispatch(change);
+        if (result instanceof Result.Ok<Integer> changed && changed.value() > 0) {
+            revision++;
+        }
+        return result;
+    }
+
+    /** A request that has changed nothing needs no memory, and a snapshot of revision 0 could not keep it. */
+    private Result<Integer> remember(String key, Result<Integer> result) {
+        if (result instanceof Result.Ok<Integer> changed && changed.value() > 0) {
+            requests.put(key, new Done(key, changed.value()));
+            if (requests.size() > AccessLimits.REMEMBERED_REQUESTS) {
+                requests.remove(requests.keySet().iterator().next());
+            }
+        }
+        return result;
+    }
+
+    private Result<Integer> dispatch(AccessChange change) {
+        if (change instanceof AccessChange.Bootstrap first) {
+            return bootstrap(first);
+        }
+        if (change instanceof AccessChange.SetMode set) {
+            return setMode(set);
+        }
+        if (change instanceof AccessChange.CreateUser create) {
+            return create(create);
+        }
+        if (change instanceof AccessChange.AlterUser alter) {
+            return users.find(alter.user()).flatMap(user -> alter(user, alter.applyTo(user)));
+        }
+        if (change instanceof AccessChange.SetPassword set) {
+            return users.find(set.user()).flatMap(user -> setPassword(user, set));
+        }
+        if (change instanceof AccessChange.DeleteUser delete) {
+            return user(delete.user()).map(this::delete).orElse(changed(0));
+        }
+        if (change instanceof AccessChange.CreateToken create) {
+            return users.find(create.token().user()).flatMap(user -> createToken(user, create.token()));
+        }
+        if (change instanceof AccessChange.RevokeToken revoke) {
+            return changed(tokens.remove(revoke.id()) ? 1 : 0);
+        }
+        if (change instanceof AccessChange.AddRules add) {
+            return findPrincipals(add.rules().stream().map(Rule::principal)).flatMap(found -> add(add.rules()));
+        }
+        if (change instanceof AccessChange.RemoveRules remove) {
+            return remove(remove.rules());
+        }
+        AccessChange.SetQuota set = (AccessChange.SetQuota) change;
+        return findPrincipals(Stream.of(set.principal())).flatMap(found -> setQuota(set));
+    }
+
+    private Result<List<User>> findPrincipals(Stream<String> names) {
+        return Result.all(
+                names.filter(name -> !name.equals(User.EVERY)).map(users::find).toList());
+    }
+
+    private Result<Integer> bootstrap(AccessChange.Bootstrap first) {
+        if (hasHadUser()) {
+            return changed(0);
+        }
+        // These rules were made without a login. They could shut the administrator out, or give all users any right.
+        rules.of(User.EVERY).stream()
+                .filter(rule ->
+                        first.closes() || (rule.deny() && rule.resource().equals(Resource.CLUSTER)))
+                .forEach(rules::remove);
+        if (first.closes()) {
+            quotas.clear();
+            mode = SecurityMode.ON;
+        }
+        return create(new AccessChange.CreateUser(first.user(), true, Optional.of(first.password()), List.of()));
+    }
+
+    private Result<Integer> setMode(AccessChange.SetMode set) {
+        Decision decision = decide(set.by(), Operation.ALTER, Resource.CLUSTER);
+        if (set.mode() == SecurityMode.ON && !decision.allowed()) {
+            return refused("security stays as it is, because you could not alter the cluster afterwards: "
+                    + decision.explanation() + "; log in as an administrator");
+        }
+        mode = set.mode();
+        return changed(1);
+    }
+
+    private Result<Integer> create(AccessChange.CreateUser create) {
+        if (user(create.user()).isPresent()) {
+            return refused("user \"" + create.user() + "\" exists already")
+                    .mapRefusal(refusal -> refusal.with("user", create.user()));
+        }
+        User user = create.withId(lastUserId + 1);
+        return unless(users.whyNot(user), () -> {
+            lastUserId++;
+            users.put(user);
+            return changed(1);
+        });
+    }
+
+    private Result<Integer> setPassword(User user, AccessChange.SetPassword set) {
+        if (set.keepPrevious() && user.passwords().size() > 1) {
+            return refused("user \"" + user.name() + "\" has two passwords already; drop the older one first");
+        }
+        return replace(user, set.applyTo(user));
+    }
+
+    private Result<Integer> alter(User before, User after) {
+        Result<Integer> result = replace(before, after);
+        if (result instanceof Result.Ok<Integer> && !after.sans().containsAll(before.sans())) {
+            tokens.removeIf(token -> token.user().equals(after.name()) && !mayHave(after, token));
+        }
+        return result;
+    }
+
+    private Result<Integer> createToken(User user, Token token) {
+        return mayHave(user, token)
+                ? tokens.create(token)
+                : refused("user \"" + user.name() + "\" no longer has " + token.san() + "; log in in another way");
+    }
+
+    private static boolean mayHave(User user, Token token) {
+        return token.san().isEmpty() || user.sans().contains(token.san());
+    }
+
+    private Result<Integer> replace(User before, User after) {
+        return unless(
+                users.whyNot(after),
+                () -> unlessLockedOut(isManager(before), List.of(after), users::put, undone -> users.put(before)));
+    }
+
+    private Result<Integer> delete(User user) {
+        Result<Integer> result =
+                unlessLockedOut(isManager(user), List.of(user), gone -> users.remove(gone.name()), users::put);
+        if (result instanceof Result.Ok<Integer>) {
+            tokens.removeIf(token -> token.user().equals(user.name()));
+            rules.of(user.name()).forEach(rules::remove);
+            quotas.remove(user.name());
+        }
+        return result;
+    }
+
+    private Result<Integer> add(List<Rule> wanted) {
+        List<Rule> added =
+                wanted.stream().distinct().filter(rule -> !rules.contains(rule)).toList();
+        return unless(
+                rules.whyFull(added), () -> unlessLockedOut(concernManagers(added), added, rules::add, rules::remove));
+    }
+
+    private Result<Integer> remove(List<Rule> unwanted) {
+        List<Rule> removed =
+                unwanted.stream().distinct().filter(rules::contains).toList();
+        return unlessLockedOut(concernManagers(removed), removed, rules::remove, rules::add);
+    }
+
+    private Result<Integer> setQuota(AccessChange.SetQuota set) {
+        quotas.put(set.principal(), set.applyTo(quotas.getOrDefault(set.principal(), Quota.NONE)));
+        quotas.remove(set.principal(), Quota.NONE);
+        return changed(1);
+    }
+
+    // ---- protection against locking oneself out
+
+    /**
+     * Changes each item, and undoes that if no user could log in and manage the cluster afterwards.
+     *
+     * @param risky whether the change concerns a manager; other changes skip the search through all users
+     */
+    private <T> Result<Integer> unlessLockedOut(boolean risky, List<T> items, Consumer<T> change, Consumer<T> undo) {
+        boolean checked = risky && mode == SecurityMode.ON;
+
+        // A certificate with the user's URN needs no record here, so a cluster may work without any stored login.
+        boolean hadStoredLogin = checked && managers().anyMatch(User::hasStoredLogin);
+        items.forEach(change);
+        if (!checked || managers().anyMatch(user -> user.hasStoredLogin() || !hadStoredLogin)) {
+            return changed(items.size());
+        }
+        items.forEach(undo);
+        return refused("after this change no user could log in and alter the cluster;"
+                + " first add another administrator with a password or a SAN");
+    }
+
+    private Stream<User> managers() {
+        return users.all().stream().filter(this::isManager);
+    }
+
+    private boolean isManager(User user) {
+        return decide(user.name(), Operation.ALTER, Resource.CLUSTER).allowed();
+    }
+
+    private static boolean concernManagers(List<Rule> changed) {
+        return changed.stream().anyMatch(rule -> rule.covers(Operation.ALTER, Resource.CLUSTER));
+    }
+
+    private static Result<Integer> unless(Optional<Refusal> refusal, Supplier<Result<Integer>> change) {
+        return refusal.isPresent() ? new Result.Refused<>(refusal.get()) : change.get();
+    }
+
+    private static Result<Integer> changed(int things) {
+        return new Result.Ok<>(things);
+    }
+
+    private static Result<Integer> refused(String why) {
+        return new Result.Refused<>(Refusal.of(Reason.CHANGE_REFUSED, why));
+    }
+}

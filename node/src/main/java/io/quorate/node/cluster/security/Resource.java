@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.security;
+
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * The object of an {@link Operation}.
+ *
+ * @param name empty for the cluster
+ */
+public record Resource(Kind kind, String name) {
+    public static final Resource CLUSTER = new Resource(Kind.CLUSTER, "");
+
+    public enum Kind {
+        TOPIC,
+        GROUP,
+        CLUSTER;
+
+        /** Returns the name in lower case, as users write it. */
+        public String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+
+        /** Returns the operations that a rule for this kind may name. */
+        public List<Operation> operations() {
+            return switch (this) {
+                case TOPIC -> List.of(Operation.values());
+                case GROUP -> List.of(Operation.READ, Operation.DELETE, Operation.DESCRIBE, Operation.ALL);
+                case CLUSTER -> List.of(Operation.ALTER, Operation.DESCRIBE, Operation.ALL);
+            };
+        }
+    }
+
+    public static Resource topic(String name) {
+        return new Resource(Kind.TOPIC, name);
+    }
+
+    public static Resource group(String name) {
+        return new Resource(Kind.GROUP, name);
+    }
+
+    boolean isInternal() {
+        return kind == Kind.TOPIC && name.startsWith("@");
+    }
+
+    /** Names the resource in a sentence. */
+    public String label() {
+        return kind == Kind.CLUSTER ? "the cluster" : kind.label() + " \"" + name + "\"";
+    }
+}

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.security;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** The users, by name and by subject alternative name. Part of {@link AccessState}. */
+final class UserTable {
+    private final SortedMap<String, User> byName = new TreeMap<>();
+    private final Map<String, User> bySan = new TreeMap<>();
+
+    Optional<User> named(String name) {
+        return Optional.ofNullable(byName.get(name));
+    }
+
+    Result<User> find(String name) {
+        User user = byName.get(name);
+        return user != null
+                ? new Result.Ok<>(user)
+                : new Result.Refused<>(Refusal.of(
+                                Reason.INVALID_ARGUMENT,
+                                "there is no user \"" + name + "\"; 'quorate user list' shows the users")
+                        .with("field", "user"));
+    }
+
+    Optional<User> withSan(String san) {
+        return Optional.ofNullable(bySan.get(san));
+    }
+
+    Collection<User> all() {
+        return byName.values();
+    }
+
+    /** Returns a refusal if the new or changed user would exceed a limit, or has a SAN of another user. */
+    Optional<Refusal> whyNot(User user) {
+        for (String san : user.sans()) {
+            User owner = bySan.get(san);
+            if (owner != null && !owner.name().equals(user.name())) {
+                return Optional.of(Refusal.of(
+                        Reason.CHANGE_REFUSED,
+                        san + " identifies user \"" + owner.name() + "\"; remove it there first"));
+            }
+        }
+        User before = byName.get(user.name());
+        int users = byName.size() + (before == null ? 1 : 0);
+        int sans = bySan.size()
+                + user.sans().size()
+                - (before == null ? 0 : before.sans().size());
+        return AccessLimits.check("the cluster", users, "users", AccessLimits.MAX_USERS)
+                .or(() -> AccessLimits.check("the user", user.sans().size(), "SANs", AccessLimits.MAX_SANS_PER_USER))
+                .or(() -> AccessLimits.check("the cluster", sans, "SANs", AccessLimits.MAX_SANS));
+    }
+
+    void put(User user) {
+        remove(user.name());
+        byName.put(user.name(), user);
+        user.sans().forEach(san -> bySan.put(san, user));
+    }
+
+    void remove(String name) {
+        User removed = byName.remove(name);
+        if (removed != null) {
+            removed.sans().forEach(bySan::remove);
+        }
+    }
+}

@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.security.runtime;
+
+import io.quorate.node.api.AppendListener;
+import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.metadata.MetadataService;
+import io.quorate.node.cluster.metadata.Outcome;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.security.AuditEvent;
+import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.cluster.security.Resource;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.NodeId;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings a node's audit events into the internal topic. Actions and refusals have a partition each, so a flood of
+ * refusals cannot push an action out of the log. An ordinary user's flood of actions goes with the refusals.
+ *
+ * <p>One batch per partition is under way, and is repeated until it is stored. Each batch has a producer id of its own,
+ * so the partition drops the repetitions. Event loop only.
+ */
+final class AuditLog {
+    private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
+
+    private static final TopicSettings RETENTION = new TopicSettings(0, TimeUnit.DAYS.toMillis(90), 256 << 20);
+    private static final long REPEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long SUM_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long FLUSH_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long FLUSH_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** @param trouble why a batch has waited for long; empty if none has */
+    record Backlog(long waiting, long dropped, Optional<String> trouble) {
+        static final Backlog NONE = new Backlog(0, 0, Optional.empty());
+    }
+
+    /** The events for one partition. */
+    private static final class Outbox {
+        final AuditQueue queue;
+
+        @Nullable
+        Errand underWay;
+
+        long firstSentNanos;
+        long lastSentNanos;
+
+        Outbox(NodeId self) {
+            queue = new AuditQueue(self.value());
+        }
+    }
+
+    private final ReplicaContext node;
+    private final MetadataService metadata;
+    private final IntFunction<Result<AppendTarget>> open;
+    private final Prng prng;
+    private final Outbox actions;
+    private final Outbox refusals;
+
+    /** By partition. */
+    private final List<Outbox> outboxes;
+
+    private final RefusalSums sums = new RefusalSums();
+    private final ActionShares shares;
+    private long summedNanos;
+    private boolean creating;
+
+    /** The last refusal that was logged. */
+    private @Nullable Reason creationRefusedAs;
+
+    AuditLog(ReplicaContext node, MetadataService metadata, IntFunction<Result<AppendTarget>> open, Prng prng) {
+        this.node = node;
+        this.metadata = metadata;
+        this.open = open;
+        this.prng = prng;
+        actions = new Outbox(node.self());
+        refusals = new Outbox(node.self());
+        outboxes = List.of(actions, refusals);
+        shares = new ActionShares(now());
+        summedNanos = now() - SUM_NANOS;
+    }
+
+    private long now() {
+        return node.loop().clock().nanoTime();
+    }
+
+    /** Returns true if the event should be sent at once. */
+    boolean add(AuditEvent event) {
+        if (event.outcome() != AuditEvent.Outcome.DONE && event.outcome() != AuditEvent.Outcome.UNKNOWN) {
+            sums.add(event, node.time().millis());
+            return false;
+        }
+        boolean floods = shares.isUsedUp(event.user(), now()) && !isTrusted(event.user());
+        String json = (floods ? refusals : actions).queue.add(event, node.time().millis(), 1);
+        shares.count(event.user(), json.length());
+        // This line remains if the node dies before the topic has the event.
+        LOG.info("audit: {}", json);
+        return true;
+    }
+
+    private boolean isTrusted(String user) {
+        return metadata.registry()
+                .access()
+                .decide(user, Operation.ALTER, Resource.CLUSTER)
+                .allowed();
+    }
+
+    /** Sends all events now. Goes on when they are stored, or after a second. */
+    void flush(Runnable then) {
+        sums.moveTo(refusals.queue);
+        awaitStored(now() + FLUSH_NANOS, then);
+    }
+
+    private void awaitStored(long deadlineNanos, Runnable then) {
+        if (backlog().waiting() == 0 || now() - deadlineNanos >= 0) {
+            then.run();
+        } else {
+            shipAll();
+            node.loop().schedule(FLUSH_STEP_NANOS, () -> awaitStored(deadlineNanos, then));
+        }
+    }
+
+    /** Call it several times a second. */
+    void work() {
+        if (!sums.isEmpty() && now() - summedNanos >= SUM_NANOS) {
+            summedNanos = now();
+            sums.moveTo(refusals.queue);
+        }
+        if (topic().isEmpty()) {
+            createTopic();
+        }
+        shipAll();
+    }
+
+    private void shipAll() {
+        for (int partition = 0; partition < outboxes.size(); partition++) {
+            ship(partition);
+        }
+    }
+
+    private Optional<TopicState> topic() {
+        return metadata.registry().topic(AuditEvent.TOPIC);
+    }
+
+    private void createTopic() {
+        if (creating || !metadata.replica().isReadyLeader()) {
+            return;
+        }
+        creating = true;
+        metadata.createInternalTopic(AuditEvent.TOPIC, outboxes.size(), RETENTION, outcome -> {
+            creating = false;
+            if (outcome instanceof Outcome.Refused refused
+                    && !refused.refusal().reason().equals(creationRefusedAs)) {
+                creationRefusedAs = refused.refusal().reason();
+                LOG.warn(
+                        "cannot create the topic {} yet: {}",
+                        AuditEvent.TOPIC,
+                        refused.refusal().message());
+            }
+        });
+    }
+
+    private void ship(int partition) {
+        Outbox outbox = outboxes.get(partition);
+        if (outbox.underWay == null && outbox.queue.size() > 0) {
+            // The producer id 0 means "none".
+            long id = prng.nextLong() | 1;
+            outbox.underWay = new Errand(id, partition, outbox.queue.nextBatch(id));
+            outbox.firstSentNanos = now();
+            outbox.lastSentNanos = now() - REPEAT_NANOS;
+        }
+        Errand errand = outbox.underWay;
+        Optional<TopicState> topic = topic();
+        if (errand != null && topic.isPresent() && now() - outbox.lastSentNanos >= REPEAT_NANOS) {
+            outbox.lastSentNanos = now();
+            long groupId = topic.get().partitions().get(partition).groupId();
+            errand.sendToLeader(
+                    node,
+                    new GroupName(groupId, AuditEvent.TOPIC, partition),
+                    () -> store(errand, () -> onStored(errand)));
+        }
+    }
+
+    /** Appends the batch of any node, if this node leads its partition. */
+    void store(Errand errand, Runnable onStored) {
+        if (open.apply(errand.subject()) instanceof Result.Ok<AppendTarget> target) {
+            target.value().append(errand.content(), new AppendListener() {
+                @Override
+                public void onCommitted(long baseOffset, long generation, boolean duplicate) {
+                    node.loop().execute(onStored);
+                }
+
+                @Override
+                public void onRefused(Refusal refusal) {
+                    LOG.debug("audit events were refused and will be sent again: {}", refusal.message());
+                }
+            });
+        }
+    }
+
+    void onStored(Errand stored) {
+        for (Outbox outbox : outboxes) {
+            Errand errand = outbox.underWay;
+            if (errand != null && errand.id() == stored.id()) {
+                outbox.underWay = null;
+                outbox.queue.removeBatch(node.time().millis());
+                ship(errand.subject());
+            }
+        }
+    }
+
+    Backlog backlog() {
+        boolean stuck = outboxes.stream()
+                .anyMatch(outbox -> outbox.underWay != null && now() - outbox.firstSentNanos > STUCK_NANOS);
+        String cause = topic().isPresent()
+                ? "'quorate explain " + AuditEvent.TOPIC + "' says why"
+                : "the topic does not exist, and the log of the metadata leader says why";
+        return new Backlog(
+                (long) actions.queue.size() + refusals.queue.size(),
+                actions.queue.dropped() + refusals.queue.dropped(),
+                stuck ? Optional.of(cause) : Optional.empty());
+    }
+}

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.security.runtime;
+
+import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.metadata.MetadataService;
+import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.cluster.security.AuditEvent;
+import io.quorate.node.cluster.security.Security;
+import io.quorate.node.cluster.security.SecuritySetup;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.replication.partition.PartitionRefusals;
+import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.seam.GuardedLoop;
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The {@link Security} of a node from its start to its stop, whether it is admitted or not. Event loop only. */
+public final class LocalSecurity implements Security {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalSecurity.class);
+
+    private final NodeId self;
+    private final GuardedLoop loop;
+    private final SecuritySetup setup;
+    private final AccessState empty = new AccessState();
+    private final List<Runnable> listeners = new ArrayList<>();
+
+    /** Null until the node is admitted. */
+    private @Nullable SecurityDuties duties;
+
+    private List<String> loggedWarnings = List.of();
+
+    public LocalSecurity(NodeId self, GuardedLoop loop, SecuritySetup setup) {
+        this.self = self;
+        this.loop = loop;
+        this.setup = setup;
+    }
+
+    /**
+     * Connects this object to the registry of the admitted node.
+     *
+     * @param openAudit opens a partition of the audit log, if this node leads it
+     */
+    public SecurityDuties begin(
+            ReplicaContext node,
+            MetadataService metadata,
+            AccessHistory history,
+            IntFunction<Result<AppendTarget>> openAudit,
+            Prng prng) {
+        duties = new SecurityDuties(
+                node,
+                metadata,
+                setup,
+                history,
+                new AuditLog(node, metadata, openAudit, prng),
+                () -> listeners.forEach(LocalSecurity::callOut));
+        return duties;
+    }
+
+    @Override
+    public AccessState state() {
+        return duties == null ? empty : duties.state();
+    }
+
+    private Certainty certainty() {
+        if (duties != null) {
+            return duties.certainty();
+        }
+        boolean mayBeClosed =
+                setup.firstAdministrator().isPresent() || setup.ports().get().hasTls();
+        return mayBeClosed ? Certainty.NOT_ADMITTED : Certainty.CURRENT;
+    }
+
+    @Override
+    public Optional<Refusal> whyUnknown() {
+        return certainty() == Certainty.STALE ? Optional.empty() : whyStale();
+    }
+
+    @Override
+    public Optional<Refusal> whyStale() {
+        return certainty().refusal(self);
+    }
+
+    @Override
+    public void onChange(Runnable listener) {
+        listeners.add(listener);
+    }
+
+    @Override
+    public void whenCurrent(Runnable then) {
+        SecurityDuties admitted = duties;
+        if (admitted == null || loop.halted()) {
+            then.run();
+        } else {
+            loop.run(() -> admitted.whenCurrent(() -> callOut(then)));
+        }
+    }
+
+    @Override
+    public void change(AccessChange change, Consumer<Result<Integer>> answer) {
+        SecurityDuties admitted = duties;
+        if (admitted == null) {
+            answer.accept(
+                    new Result.Refused<>(Certainty.NOT_ADMITTED.refusal(self).orElseThrow()));
+        } else if (loop.halted()) {
+            answer.accept(new Result.Refused<>(PartitionRefusals.shuttingDown()));
+        } else {
+            loop.run(() -> admitted.change(change, result -> callOut(() -> answer.accept(result))));
+        }
+    }
+
+    @Override
+    public boolean has(Feature feature) {
+        return duties != null && duties.has(feature);
+    }
+
+    @Override
+    public void audit(AuditEvent event) {
+        if (duties != null) {
+            duties.audit(event);
+        }
+    }
+
+    @Override
+    public long timeMillis() {
+        return duties == null ? 0 : duties.timeMillis();
+    }
+
+    public ClusterView.SecurityView view() {
+        return new SecurityReport(
+                        self,
+                        setup,
+                        certainty(),
+                        state(),
+                        duties == null ? AuditLog.Backlog.NONE : duties.auditBacklog(),
+                        timeMillis())
+                .view();
+    }
+
+    /** Logs each warning once, when it appears. Call it regularly. */
+    public void logWarnings() {
+        List<String> warnings = view().warnings();
+        warnings.stream()
+                .filter(warning -> !loggedWarnings.contains(warning))
+                .forEach(warning -> LOG.warn("{}", warning));
+        loggedWarnings = warnings;
+    }
+
+    /** A caller's failing callback must not stop the node. */
+    private static void callOut(Runnable callback) {
+        try {
+            callback.run();
+        } catch (RuntimeException bug) {
+            LOG.error("a callback about users or rights failed", bug);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.security.runtime;
+
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.SecurityMode;
+import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.cluster.security.SecuritySetup;
+import io.quorate.raft.log.NodeId;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Describes how a node is protected. A warning's text stays the same while its cause lasts, so it is logged once.
+ *
+ * @param timeMillis the cluster's time; 0 if it is not known
+ */
+record SecurityReport(
+        NodeId self,
+        SecuritySetup setup,
+        Certainty certainty,
+        AccessState state,
+        AuditLog.Backlog audit,
+        long timeMillis) {
+    private static final long EXPIRY_WARNING_MILLIS = TimeUnit.DAYS.toMillis(14);
+
+    ClusterView.SecurityView view() {
+        ClusterView.PortsView ports = setup.ports().get();
+        boolean known = certainty == Certainty.CURRENT || certainty == Certainty.STALE;
+        boolean open = known && state.mode() != SecurityMode.ON;
+        List<String> warnings = new ArrayList<>();
+        tlsProblems(ports).forEach(problem -> warnings.add(ofNode(problem)));
+        if (open && ports.beyondLoopback()) {
+            warnings.add(
+                    ofNode("listens beyond loopback and asks for no login, so any caller can read, write and delete;"
+                            + " create users and run 'quorate security enable' (docs/security.md)"));
+        } else if (open && setup.firstAdministrator().isPresent()) {
+            warnings.add(ofNode("has auth.admin_file, but security is not on; run 'quorate security enable'"));
+        }
+        certainty.refusal(self).ifPresent(refusal -> warnings.add(refusal.message()));
+        audit.trouble().ifPresent(cause -> warnings.add(ofNode("cannot write to the audit log; " + cause)));
+        return new ClusterView.SecurityView(
+                known ? Optional.of(state.mode()) : Optional.empty(),
+                ports,
+                open && ports.beyondLoopback(),
+                certainty != Certainty.CURRENT,
+                state.revision(),
+                audit.waiting(),
+                audit.dropped(),
+                List.copyOf(warnings));
+    }
+
+    private List<String> tlsProblems(ClusterView.PortsView ports) {
+        List<String> problems = new ArrayList<>();
+        if (ports.exposedWithoutTls()) {
+            problems.add("listens beyond loopback and accepts plain text, so the network can read the data and pose as"
+                    + " a node; set tls.mode to require (docs/tls.md)");
+        }
+        if (!ports.tlsTrouble().isEmpty()) {
+            problems.add("keeps its previous TLS files: " + ports.tlsTrouble());
+        }
+        ports.certificateExpiresMillis().ifPresent(expires -> {
+            if (expires - timeMillis < EXPIRY_WARNING_MILLIS) {
+                String end = (expires < timeMillis ? "expired" : "expires") + " at " + Instant.ofEpochMilli(expires);
+                problems.add(
+                        ports.authorityExpiresFirst()
+                                ? "has a certificate whose authority " + end + "; renew it in tls.ca_file (docs/tls.md)"
+                                : "has a certificate that " + end + "; replace tls.cert_file and tls.key_file");
+            }
+        });
+        return problems;
+    }
+
+    private String ofNode(String problem) {
+        return "node " + self.value() + " " + problem;
+    }
+}

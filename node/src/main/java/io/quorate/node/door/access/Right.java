@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.access;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.cluster.metadata.TopicName;
+import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.cluster.security.Resource;
+import java.util.regex.Pattern;
+
+/** An operation on a resource that a request needs. The resource is named as in the request, and may not exist. */
+public record Right(Operation operation, Resource resource) {
+    static final Right DESCRIBE_CLUSTER = new Right(Operation.DESCRIBE, Resource.CLUSTER);
+    static final Right ALTER_CLUSTER = new Right(Operation.ALTER, Resource.CLUSTER);
+
+    private static final Pattern UNPRINTABLE = Pattern.compile("[^ -~]");
+
+    public static Right topic(Operation operation, String name) {
+        return new Right(operation, Resource.topic(name));
+    }
+
+    static Right group(Operation operation, String name) {
+        return new Right(operation, Resource.group(name));
+    }
+
+    /** The name has not been validated yet, and appears on terminals. */
+    Resource printable() {
+        String name = resource.name();
+        String start = name.substring(0, Math.min(name.length(), TopicName.MAX_LENGTH));
+        return new Resource(resource.kind(), UNPRINTABLE.matcher(start).replaceAll("?"));
+    }
+
+    /** Repeats only the request, so it reveals neither the rules nor whether the resource exists. */
+    Refusal refusalFor(String user) {
+        Resource shown = printable();
+        return Refusal.of(
+                        Reason.PERMISSION_DENIED,
+                        "user \"" + user + "\" may not " + operation.label() + " " + shown.label()
+                                + "; 'quorate acl check' says why, and an administrator can allow it with 'quorate acl add'")
+                .with("user", user)
+                .with("operation", operation.label())
+                .with("resource", shown.kind().label())
+                .with("name", shown.name());
+    }
+}

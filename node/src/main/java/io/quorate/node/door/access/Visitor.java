@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.access;
+
+import static java.util.Objects.requireNonNullElse;
+
+import io.grpc.Metadata;
+import io.quorate.node.door.login.Identity;
+import io.quorate.node.door.login.Login;
+import io.quorate.node.door.login.Origin;
+import io.quorate.node.door.login.Stranger;
+import java.net.SocketAddress;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The origin and the identity of a call. They travel with a request that is forwarded to the leader.
+ *
+ * @param credential names the credential for the audit log, which few calls reach
+ */
+record Visitor(Origin origin, Identity identity, Supplier<String> credential, boolean forwarded) {
+    /** Address and port, then the fields of the login if there is one. Only the peer port reads this header. */
+    private static final Metadata.Key<String> HEADER =
+            Metadata.Key.of("quorate-caller", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** A header of its own, because nodes of feature level 1 take a caller with a further field for a stranger. */
+    private static final Metadata.Key<String> CREDENTIAL =
+            Metadata.Key.of("quorate-caller-credential", Metadata.ASCII_STRING_MARSHALLER);
+
+    private static final Pattern FIELDS = Pattern.compile(
+            "(?<address>\\S+) (?<port>\\d{1,5})"
+                    + "(?: (?<user>\\S+) (?<id>\\d{1,18}) (?<kind>PASSWORD|TOKEN|CERTIFICATE) (?<credential>\\S*) (?<expires>\\p{XDigit}{1,16}))?");
+
+    /** The password or token stays on this node. */
+    void writeTo(Metadata headers) {
+        String text = origin.address() + " " + origin.port();
+        if (identity instanceof Login login) {
+            text += " " + login.user() + " " + login.userId() + " " + login.kind() + " " + login.credential() + " "
+                    + Long.toHexString(login.expiresMillis());
+        }
+        headers.put(HEADER, text);
+        headers.put(CREDENTIAL, credential.get());
+    }
+
+    /** A call without a readable header comes from a stranger: the forwarding node has no rights of its own. */
+    static Visitor forwardedBy(@Nullable SocketAddress peer, Metadata headers) {
+        Matcher fields = FIELDS.matcher(requireNonNullElse(headers.get(HEADER), ""));
+        if (!fields.matches()) {
+            return new Visitor(Origin.of(peer, null), Stranger.WITHOUT_CREDENTIALS, () -> "", true);
+        }
+        Origin origin =
+                new Origin(fields.group("address"), Integer.parseInt(fields.group("port")), false, Optional.empty());
+        Identity identity = fields.group("user") == null ? Stranger.WITHOUT_CREDENTIALS : loginOf(fields);
+        return new Visitor(origin, identity, () -> requireNonNullElse(headers.get(CREDENTIAL), ""), true);
+    }
+
+    private static Login loginOf(Matcher fields) {
+        return new Login(
+                fields.group("user"),
+                Long.parseLong(fields.group("id")),
+                Login.Kind.valueOf(fields.group("kind")),
+                fields.group("credential"),
+                HexFormat.fromHexDigitsToLong(fields.group("expires")));
+    }
+}

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.login;
+
+import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.cluster.security.User;
+import io.quorate.wire.tls.Identities;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+
+/**
+ * The parts of a certificate that identify a user. The subject's distinguished name is not among them.
+ *
+ * @param sans subject alternative names with their type, such as {@code dns:shop.example}; printable, without spaces
+ * @param expiresMillis in ms since 1970
+ * @param serial in hexadecimal, as {@code openssl x509 -serial} prints it
+ */
+public record ClientCertificate(List<String> sans, long expiresMillis, String serial) {
+    private static final String URN = "uri:urn:quorate:";
+    private static final Pattern PRINTABLE = Pattern.compile("[!-~]+");
+
+    /** The names must fit into a header. A certificate with more identifies no user. */
+    private static final int MAX_CHARACTERS = 4_000;
+
+    /** RFC 5280, section 4.1.2.2, allows 20 bytes. A longer number is cut. */
+    private static final int MAX_SERIAL_DIGITS = 40;
+
+    /** Kept in the TLS session, so that a certificate is parsed once and not for each call. */
+    private record Parsed(Optional<ClientCertificate> certificate) {}
+
+    public ClientCertificate {
+        sans = List.copyOf(sans);
+    }
+
+    static Optional<ClientCertificate> of(SSLSession tls) {
+        if (tls.getValue(Parsed.class.getName()) instanceof Parsed known) {
+            return known.certificate();
+        }
+        Optional<ClientCertificate> certificate = parse(tls);
+        tls.putValue(Parsed.class.getName(), new Parsed(certificate));
+        return certificate;
+    }
+
+    private static Optional<ClientCertificate> parse(SSLSession tls) {
+        try {
+            return Optional.of(of((X509Certificate) tls.getPeerCertificates()[0]));
+        } catch (SSLPeerUnverifiedException none) {
+            return Optional.empty();
+        }
+    }
+
+    /** Reads a certificate without checking it. */
+    public static ClientCertificate of(X509Certificate leaf) {
+        String digits = leaf.getSerialNumber().toString(16).toUpperCase(Locale.ROOT);
+        String serial = digits.length() % 2 == 0 ? digits : "0" + digits;
+        return new ClientCertificate(
+                sansOf(leaf),
+                leaf.getNotAfter().toInstant().toEpochMilli(),
+                serial.substring(0, Math.min(serial.length(), MAX_SERIAL_DIGITS)));
+    }
+
+    private static List<String> sansOf(X509Certificate leaf) {
+        try {
+            List<String> sans = Stream.ofNullable(leaf.getSubjectAlternativeNames())
+                    .flatMap(Collection::stream)
+                    .flatMap(san -> typeOf((Integer) san.get(0)).map(type -> type + san.get(1)).stream())
+                    .filter(PRINTABLE.asMatchPredicate())
+                    .distinct()
+                    .toList();
+            return String.join(" ", sans).length() <= MAX_CHARACTERS ? sans : List.of();
+        } catch (CertificateParsingException malformed) {
+            return List.of();
+        }
+    }
+
+    /** Names the certificate in the audit log. */
+    public String label() {
+        return "certificate " + serial;
+    }
+
+    /** @param tag see RFC 5280, section 4.2.1.6 */
+    private static Optional<String> typeOf(int tag) {
+        return switch (tag) {
+            case 1 -> Optional.of("email:");
+            case 2 -> Optional.of("dns:");
+            case 6 -> Optional.of("uri:");
+            default -> Optional.empty();
+        };
+    }
+
+    /**
+     * Empty unless the names identify exactly one user. A certificate with a name of Quorate's own is judged by such
+     * names alone, so a node's host name never makes that node a user.
+     */
+    Optional<Login> loginTo(String cluster, AccessState state) {
+        return sans.stream().anyMatch(san -> san.startsWith(URN)) ? byUrn(cluster, state) : byRegisteredName(state);
+    }
+
+    private Optional<Login> byUrn(String cluster, AccessState state) {
+        String prefix = "uri:" + Identities.user(cluster, "");
+        List<String> ours =
+                sans.stream().filter(san -> san.startsWith(URN + cluster + ":")).toList();
+        return ours.size() == 1 && ours.get(0).startsWith(prefix)
+                ? state.user(ours.get(0).substring(prefix.length())).map(user -> login(user, ""))
+                : Optional.empty();
+    }
+
+    private Optional<Login> byRegisteredName(AccessState state) {
+        List<Login> logins = sans.stream()
+                .flatMap(san -> state.userBySan(san).map(user -> login(user, User.normalSan(san))).stream())
+                .toList();
+        return logins.stream().map(Login::user).distinct().count() == 1 ? Optional.of(logins.get(0)) : Optional.empty();
+    }
+
+    private Login login(User user, String san) {
+        return new Login(user.name(), user.id(), Login.Kind.CERTIFICATE, san, expiresMillis);
+    }
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.login;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.cluster.security.Security;
+import java.util.Optional;
+
+/**
+ * A caller without a valid login.
+ *
+ * @param refusal the answer to the caller, which never says whether a user exists
+ * @param user for the audit log; empty unless that user is known, because an unknown name may be a misplaced password
+ * @param cause for the audit log only
+ */
+public record Stranger(Refusal refusal, String user, String cause) implements Identity {
+    public static final Stranger WITHOUT_CREDENTIALS = told(
+            "this cluster needs a login; connect with TLS, and give a password, a token or a client certificate",
+            "no credentials");
+
+    static final Stranger IN_PLAIN_TEXT = told(
+            "passwords and tokens are accepted only over TLS; connect with TLS, and replace the secret that was sent in plain text",
+            "credentials in plain text");
+
+    static final Stranger MALFORMED = told(
+            "send one authorization header: \"Basic\" with user:password in UTF-8 and Base64, or \"Bearer\" with a token",
+            "malformed authorization header");
+
+    private static final Refusal REJECTED = Refusal.of(
+            Reason.UNAUTHENTICATED,
+            "the password, token or certificate is wrong, expired or revoked; an administrator finds the cause in the audit log");
+
+    private static Stranger told(String message, String cause) {
+        return new Stranger(Refusal.of(Reason.UNAUTHENTICATED, message), "", cause);
+    }
+
+    static Stranger rejected(String user, String cause) {
+        return new Stranger(REJECTED, user, cause);
+    }
+
+    @Override
+    public Optional<Stranger> whyInvalid(Security security) {
+        return Optional.of(this);
+    }
+}

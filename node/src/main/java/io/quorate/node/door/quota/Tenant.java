@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.quota;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.raft.log.LogEntry;
+import java.util.List;
+import java.util.Optional;
+
+/** The account to which the records of a call are charged. The default methods set no limit. */
+public interface Tenant {
+    /** All callers without a login. They cannot be told apart, so only the limits of the node apply. */
+    Tenant ANONYMOUS = new Tenant() {};
+
+    /** The tenant of the call whose gRPC callback is running. Timers and tasks of the loop have none. */
+    static Tenant current() {
+        return Quotas.TENANT.get();
+    }
+
+    /** Charges the batch of a single Append, or returns the refusal. A charged batch needs {@link #onAnswered}. */
+    default Optional<Refusal> admitAppend(int bytes) {
+        return Optional.empty();
+    }
+
+    /** The same for a batch of a session, which also counts as a request. */
+    default Optional<Refusal> admitBatch(int bytes) {
+        return Optional.empty();
+    }
+
+    default void onAnswered(int bytes) {}
+
+    /** @param resume runs when the read may go on after a pause */
+    default ReadMeter meterRead(Runnable resume) {
+        return new ReadMeter() {};
+    }
+
+    /** Keeps one read within the quota. */
+    interface ReadMeter {
+        /** Whether the read may fetch about this many bytes now. After false it is paused. */
+        default boolean mayFetch(long bytes) {
+            return true;
+        }
+
+        /** Reports the true size of the fetched entries. */
+        default void onFetched(List<LogEntry> entries) {}
+
+        default long maxChunkBytes() {
+            return Long.MAX_VALUE;
+        }
+
+        default boolean isPaused() {
+            return false;
+        }
+
+        default void close() {}
+    }
+}

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
+import com.google.protobuf.Message;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.protocol.http.json.BadInputException;
+import io.quorate.v1.AppendRequest;
+import io.quorate.v1.AppendResponse;
+import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.PlainRecord;
+import io.quorate.v1.PlainRecords;
+import io.quorate.v1.ReadRecord;
+import io.quorate.v1.ReadRequest;
+import io.quorate.v1.ReadResponse;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.eclipse.jetty.http.HttpStatus;
+
+/**
+ * Appends with an Idempotency-Key. The hash of the key is the id of a producer that writes only this batch. Producers
+ * are part of the replicated log, so every later leader recognises the key, until the partition forgets the producer.
+ *
+ * <p>The partition compares only ids and sequences. It would acknowledge other records under a used key without storing
+ * them. So the records of a duplicate are read back and compared. HTTP loop only.
+ */
+final class KeyedAppend implements ResumingRead.Sink {
+    static final String HEADER = "Idempotency-Key";
+
+    private static final int MAX_KEY_CHARS = 255;
+
+    private final Exchange exchange;
+    private final Runnable onSame;
+    private final ResumingRead read;
+    private final HashCode sent;
+    private final Hasher stored = Hashing.sha256().newHasher();
+
+    private KeyedAppend(Exchange exchange, NodeCalls calls, AppendRequest request, long offset, Runnable onSame) {
+        this.exchange = exchange;
+        this.onSame = onSame;
+        Hasher hasher = Hashing.sha256().newHasher();
+        request.getRecords().getRecordsList().forEach(record -> add(hasher, record.toBuilder()));
+        this.sent = hasher.hash();
+        ReadRequest original = ReadRequest.newBuilder()
+                .setTopic(request.getTopic())
+                .setPartition(request.getPartition())
+                .setGroupId(request.getGroupId())
+                .setOffset(offset)
+                .setMaxRecords(request.getRecords().getRecordsCount())
+                .build();
+        this.read = new ResumingRead(exchange, calls, original, this);
+    }
+
+    /** Many clients write X- before the name. If the node ignored their key, each retry would append again. */
+    static Optional<String> keyOf(Exchange exchange) {
+        return exchange.header(HEADER).or(() -> exchange.header("X-" + HEADER));
+    }
+
+    static void start(Exchange exchange, NodeCalls calls, AppendRequest request, String key, Consumer<Message> reply) {
+        PlainRecords records = request.getRecords();
+        if (records.getProducerId() != 0 || records.getProducerEpoch() != 0 || records.getBaseSequence() != 0) {
+            throw new BadInputException(
+                    HEADER, "conflicts with producerId, producerEpoch and baseSequence; use the key or these");
+        }
+        AppendRequest keyed = request.toBuilder()
+                .setRecords(records.toBuilder().setProducerId(producerIdOf(key)))
+                .build();
+        Consumer<AppendResponse> onAnswer = answer -> {
+            if (answer.getResult().getDuplicate()) {
+                new KeyedAppend(exchange, calls, keyed, answer.getResult().getBaseOffset(), () -> reply.accept(answer))
+                        .read.next();
+            } else {
+                reply.accept(answer);
+            }
+        };
+        // More records than the first time overlap the end of the producer's sequence.
+        calls.ask(
+                LogServiceGrpc.getAppendMethod(),
+                keyed,
+                onAnswer,
+                problem -> exchange.refuse(problem.is(Reason.OUT_OF_SEQUENCE) ? reused() : problem));
+    }
+
+    /** All releases must compute the same id, or a retry during an upgrade would append again. */
+    static long producerIdOf(String header) {
+        boolean inQuotes = header.length() >= 2 && header.startsWith("\"") && header.endsWith("\"");
+        String key = inQuotes ? header.substring(1, header.length() - 1) : header;
+        if (key.isEmpty() || key.length() > MAX_KEY_CHARS || !key.chars().allMatch(c -> c >= ' ' && c <= '~')) {
+            throw new BadInputException(
+                    HEADER,
+                    "must have 1 to " + MAX_KEY_CHARS + " printable ASCII characters, not "
+                            + BadInputException.quoted(key) + "; use a UUID, for example");
+        }
+        return Math.max(
+                1,
+                ByteBuffer.wrap(Hashing.sha256().hashString(key, UTF_8).asBytes())
+                                .getLong()
+                        & Long.MAX_VALUE);
+    }
+
+    /** Leaves out the timestamp, which the node fills in if the client gives none. */
+    private static void add(Hasher hasher, PlainRecord.Builder record) {
+        byte[] bytes = record.clearTimestampMs().build().toByteArray();
+        hasher.putInt(bytes.length).putBytes(bytes);
+    }
+
+    @Override
+    public void onResponse(ReadResponse response) {
+        for (ReadRecord record : response.getRecordsList()) {
+            PlainRecord.Builder plain = PlainRecord.newBuilder()
+                    .setValue(record.getValue())
+                    .setNoValue(record.getNoValue())
+                    .addAllHeaders(record.getHeadersList());
+            add(stored, record.hasKey() ? plain.setKey(record.getKey()) : plain);
+        }
+        read.next();
+    }
+
+    @Override
+    public void onEnd() {
+        if (stored.hash().equals(sent)) {
+            onSame.run();
+        } else {
+            exchange.refuse(reused());
+        }
+    }
+
+    /** A retry must get its first answer even if its records have been trimmed since, or its user may not read them. */
+    @Override
+    public void onRefused(Problem problem) {
+        if (problem.is(Reason.TRIMMED) || problem.is(Reason.PERMISSION_DENIED)) {
+            onSame.run();
+        } else {
+            exchange.refuse(problem);
+        }
+    }
+
+    private static Problem reused() {
+        return Problem.invalid(
+                HttpStatus.UNPROCESSABLE_ENTITY_422,
+                HEADER,
+                "this " + HEADER
+                        + " was used for other records, and nothing was appended; use a new key for new records");
+    }
+}

@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.http;
+
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.seam.EventLoop;
+import io.quorate.v1.Consistency;
+import io.quorate.v1.ReadRecord;
+import io.quorate.v1.ReadRequest;
+import io.quorate.v1.ReadResponse;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Reads plain records, one response at a time. If the call fails or falls silent, a new call continues after the last
+ * record. So the HTTP client sees a change of leader only as a pause. HTTP loop only.
+ */
+final class ResumingRead {
+    /** A call whose responses are not needed for this long is cancelled, because they would pile up in its buffers. */
+    private static final Duration UNNEEDED = Duration.ofSeconds(1);
+
+    /** The steps in which memory is reserved. Only a response with a single large record exceeds the last. */
+    private static final long UNCOUNTED_BYTES = 32 << 10;
+
+    private static final long SMALL_BYTES = 192 << 10;
+    private static final long FULL_BYTES = 1_280 << 10;
+
+    /** Gets exactly one callback for each {@link #next}. */
+    interface Sink {
+        void onResponse(ReadResponse response);
+
+        void onEnd();
+
+        void onRefused(Problem problem);
+    }
+
+    private final Exchange exchange;
+    private final NodeCalls calls;
+    private final Sink sink;
+
+    /** The part of the read that the sink has not got yet. */
+    private final ReadRequest.Builder rest;
+
+    /** Whether the client has left the choice of the replica to this node. Both choices are linearizable. */
+    private final boolean anyReplica;
+
+    private EventLoop.Timer timer = () -> {};
+    private boolean sinkWaits;
+    private boolean complete;
+
+    /** Whether a read that does not follow has fixed its end. The client is told that end, so it must be reached. */
+    private boolean endFixed;
+
+    /** The part of the next response that has arrived, and the memory that this response is known to need. */
+    private long arrivedBytes;
+
+    private long neededBytes;
+
+    ResumingRead(Exchange exchange, NodeCalls calls, ReadRequest request, Sink sink) {
+        this.exchange = exchange;
+        this.calls = calls;
+        this.sink = sink;
+        this.rest = request.toBuilder().setPlain(true);
+        this.anyReplica = request.getConsistency() == Consistency.CONSISTENCY_UNSPECIFIED;
+        if (anyReplica) {
+            rest.setConsistency(Consistency.CONSISTENCY_LINEARIZABLE_ANY_REPLICA);
+        }
+        exchange.onEnd(() -> timer.cancel());
+    }
+
+    /** Frees the memory of the last response, and asks for the next one. */
+    void next() {
+        timer.cancel();
+        exchange.client().hold(0);
+        if (complete) {
+            sink.onEnd();
+            return;
+        }
+        if (!reserve(neededBytes)) {
+            return;
+        }
+        arrivedBytes = 0;
+        sinkWaits = true;
+        Duration silence = exchange.limits().silence();
+        timer = exchange.schedule(
+                silence,
+                () -> onFailure(Problem.unavailable("the partition's replica has been silent for " + silence.toMillis()
+                        + " ms; try another node")));
+        if (!calls.requestNext()) {
+            calls.read(rest.build(), this::onBytes, this::onResponse, this::onCallEnded);
+        }
+    }
+
+    /** gRPC tells the size of a response only at its end. So memory is reserved in steps while it arrives. */
+    private void onBytes(long bytes) {
+        arrivedBytes += bytes;
+        if (arrivedBytes > FULL_BYTES) {
+            reserve(Math.max(
+                    neededBytes, Math.max(arrivedBytes, exchange.limits().bodyBytes())));
+        } else if (arrivedBytes > UNCOUNTED_BYTES) {
+            reserve(Math.max(neededBytes, 2 * (arrivedBytes > SMALL_BYTES ? FULL_BYTES : SMALL_BYTES)));
+        }
+    }
+
+    /** If there is no room, the call ends, and the next one starts only when it has this much. */
+    private boolean reserve(long bytes) {
+        neededBytes = bytes;
+        boolean room = exchange.client().hold(bytes);
+        if (!room) {
+            onFailure(exchange.noMemory());
+        }
+        return room;
+    }
+
+    private void onResponse(ReadResponse response) {
+        if (!reserve(memoryFor(response))) {
+            return;
+        }
+        neededBytes = 0;
+        timer.cancel();
+        timer = exchange.schedule(UNNEEDED, calls::cancel);
+        sinkWaits = false;
+        // A replica that lags behind the fixed end answers without records, and must not be asked for ever.
+        if (!endFixed || response.getRecordsCount() > 0) {
+            calls.onProgress();
+        }
+        advancePast(response);
+        sink.onResponse(response);
+    }
+
+    /** The response itself, and its largest record as JSON with escapes. */
+    private static long memoryFor(ReadResponse response) {
+        int largest = response.getRecordsList().stream()
+                .mapToInt(ReadRecord::getSerializedSize)
+                .max()
+                .orElse(0);
+        return Clients.footprint(response) + 3L * largest;
+    }
+
+    private void advancePast(ReadResponse response) {
+        rest.setOffset(response.getNextOffset());
+        if (rest.getMaxRecords() != 0) {
+            rest.setMaxRecords(rest.getMaxRecords() - response.getRecordsCount());
+            complete = rest.getMaxRecords() == 0;
+        }
+        // A read that does not follow ends at the first high-water mark that it sees, however often it resumes.
+        if (!rest.getFollow() && !endFixed && !endsBy(response.getHighWatermark())) {
+            rest.setUntilOffset(response.getHighWatermark());
+        }
+        endFixed = !rest.getFollow();
+        complete |= endsBy(response.getNextOffset());
+    }
+
+    /** The number of records that the sink has not got yet. Only for a read that does not follow, after a response. */
+    long recordsLeft() {
+        long untilEnd = complete ? 0 : rest.getUntilOffset() - rest.getOffset();
+        return rest.getMaxRecords() > 0 ? Math.min(untilEnd, rest.getMaxRecords()) : untilEnd;
+    }
+
+    private boolean endsBy(long offset) {
+        return rest.hasUntilOffset() && Long.compareUnsigned(rest.getUntilOffset(), offset) <= 0;
+    }
+
+    /** While the sink is busy, a refusal is not kept: the next call meets it again if it lasts. */
+    private void onCallEnded(Optional<Problem> refusal) {
+        complete |= refusal.isEmpty() && !endFixed;
+        if (sinkWaits && complete) {
+            next();
+        } else if (sinkWaits) {
+            // A call ends at the high-water mark of its start, which may be below that of its first response.
+            onFailure(refusal.orElseGet(
+                    () -> Problem.unavailable("the replica ends before offset " + rest.getUntilOffset())));
+        }
+    }
+
+    private void onFailure(Problem problem) {
+        timer.cancel();
+        calls.cancel();
+        exchange.client().hold(0);
+        sinkWaits = false;
+        if (anyReplica) {
+            // The replica on this node may lag or be damaged, and the leader may be gone: ask them in turns.
+            boolean askedLeader = rest.getConsistency() == Consistency.CONSISTENCY_LEADER;
+            rest.setConsistency(
+                    askedLeader ? Consistency.CONSISTENCY_LINEARIZABLE_ANY_REPLICA : Consistency.CONSISTENCY_LEADER);
+        }
+        boolean forClient = problem.is(Reason.SHUTTING_DOWN)
+                || problem.is(Reason.QUOTA_EXCEEDED)
+                || problem.is(Reason.UNAUTHENTICATED);
+        boolean passing = problem.is(Reason.CORRUPT_REPLICA) || (problem.retryable() && !forClient);
+        if (!passing || !calls.retry(this::next)) {
+            sink.onRefused(problem);
+        }
+    }
+}

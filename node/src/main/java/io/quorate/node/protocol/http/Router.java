@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.http;
+
+import static io.quorate.node.protocol.http.json.BadInputException.quoted;
+import static java.util.Objects.requireNonNullElse;
+
+import com.google.protobuf.ByteString;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse;
+import io.grpc.health.v1.HealthGrpc;
+import io.quorate.node.protocol.http.json.BadInputException;
+import io.quorate.node.protocol.http.json.JsonOutput;
+import io.quorate.v1.ClusterServiceGrpc;
+import io.quorate.v1.ListEventsRequest;
+import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.SecurityMode;
+import io.quorate.v1.SecurityServiceGrpc;
+import io.quorate.v1.WhoAmIRequest;
+import io.quorate.v1.WhoAmIResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
+
+/** Checks the head of a request and finds its route or page. HTTP loop only. */
+final class Router {
+    private static final List<String> METHODS = List.of("GET", "HEAD", "POST", "PATCH", "DELETE");
+    private static final int PREFLIGHT_CACHE_SECONDS = 600;
+
+    private final Backend backend;
+    private final Translator translator;
+
+    Router(Backend backend, Translator translator) {
+        this.backend = backend;
+        this.translator = translator;
+    }
+
+    void serve(Exchange exchange, BrowserGuard guard) {
+        HttpFields headers = exchange.request().getHeaders();
+        Optional<Problem> forbidden = guard.check(headers, exchange.response().getHeaders());
+        if (forbidden.isPresent()) {
+            exchange.refuse(forbidden.get());
+        } else if (headers.size() > HttpLimits.HEADERS) {
+            String message = "the request has " + headers.size() + " headers, the limit is " + HttpLimits.HEADERS
+                    + "; send fewer";
+            exchange.refuse(Problem.invalid(HttpStatus.REQUEST_HEADER_FIELDS_TOO_LARGE_431, "headers", message));
+        } else if (exchange.request().getMethod().equals("OPTIONS")) {
+            answerPreflight(exchange);
+        } else {
+            Page.at(pathOf(exchange)).ifPresentOrElse(page -> show(exchange, page), () -> route(exchange));
+        }
+    }
+
+    /** Serves the port of {@code metrics.listen}, which Prometheus may call by any name. */
+    void serveOnlyMetrics(Exchange exchange) {
+        if (pathOf(exchange).equals(Page.METRICS.path)) {
+            show(exchange, Page.METRICS);
+        } else {
+            exchange.refuse(Problem.invalid(
+                    HttpStatus.NOT_FOUND_404, "path", "metrics are at /metrics; http.listen serves everything else"));
+        }
+    }
+
+    private static String pathOf(Exchange exchange) {
+        // Jetty drops path parameters, so DELETE /v1/topics/a;b would delete the topic a.
+        String raw = requireNonNullElse(exchange.request().getHttpURI().getPath(), "");
+        if (raw.contains(";")) {
+            throw new BadInputException("path", quoted(raw) + " must not contain a semicolon");
+        }
+        return requireNonNullElse(exchange.request().getHttpURI().getDecodedPath(), "");
+    }
+
+    /** The answer allows nothing unless the guard has named the origin. */
+    private static void answerPreflight(Exchange exchange) {
+        exchange.response().setStatus(HttpStatus.NO_CONTENT_204);
+        exchange.response()
+                .getHeaders()
+                .put(HttpHeader.ACCESS_CONTROL_ALLOW_METHODS, String.join(", ", METHODS))
+                .put(HttpHeader.ACCESS_CONTROL_ALLOW_HEADERS, "*, Authorization")
+                .put(HttpHeader.ACCESS_CONTROL_MAX_AGE, PREFLIGHT_CACHE_SECONDS);
+        exchange.finish(ByteString.EMPTY);
+    }
+
+    private void route(Exchange exchange) {
+        String path = pathOf(exchange);
+        List<Route> here = Routes.ALL.stream()
+                .filter(route -> route.match(path).isPresent())
+                .toList();
+        for (Route route : here) {
+            if (route.answers(exchange.request().getMethod())) {
+                translator.serve(exchange, route, route.match(path).orElseThrow());
+                return;
+            }
+        }
+        if (here.isEmpty()) {
+            exchange.refuse(Problem.invalid(
+                    HttpStatus.NOT_FOUND_404,
+                    "path",
+                    "there is no route " + quoted(path) + "; GET / lists all routes"));
+        } else {
+            refuseMethod(
+                    exchange,
+                    METHODS.stream()
+                            .filter(method -> here.stream().anyMatch(route -> route.answers(method)))
+                            .toList());
+        }
+    }
+
+    private static void refuseMethod(Exchange exchange, List<String> allowed) {
+        exchange.response().getHeaders().put(HttpHeader.ALLOW, String.join(", ", allowed));
+        String message = "this path takes " + String.join(" or ", allowed) + ", not "
+                + quoted(exchange.request().getMethod());
+        exchange.refuse(Problem.invalid(HttpStatus.METHOD_NOT_ALLOWED_405, "method", message));
+    }
+
+    private void show(Exchange exchange, Page page) {
+        List<String> allowed = List.of("GET", "HEAD");
+        if (!allowed.contains(exchange.request().getMethod())) {
+            refuseMethod(exchange, allowed);
+            return;
+        }
+        switch (page) {
+            case INDEX -> ifPermitted(exchange, () -> exchange.reply(new JsonOutput().tree(OpenApi.index())));
+            case OPEN_API ->
+                ifPermitted(exchange, () -> exchange.reply(new JsonOutput().tree(OpenApi.describe(backend.version()))));
+            case HEALTH -> showHealth(exchange, "", "the node is shutting down");
+            case READY ->
+                showHealth(
+                        exchange,
+                        LogServiceGrpc.SERVICE_NAME,
+                        "the node is not ready for clients; quorate explain says why");
+            case METRICS -> ifPermitted(exchange, () -> showMetrics(exchange));
+        }
+    }
+
+    /**
+     * A page needs the right to describe the cluster. The node decides and audits that for ListEvents, the cheapest call
+     * with this rule. The mode is asked first, because a node that is not admitted has metrics but lists no events.
+     */
+    private void ifPermitted(Exchange exchange, Runnable show) {
+        NodeCalls calls = new NodeCalls(backend, exchange);
+        ListEventsRequest probe =
+                ListEventsRequest.newBuilder().setRecentOnly(true).setLimit(1).build();
+        Consumer<WhoAmIResponse> onCaller = caller -> {
+            if (caller.getMode() == SecurityMode.SECURITY_MODE_OFF) {
+                show.run();
+            } else {
+                calls.ask(ClusterServiceGrpc.getListEventsMethod(), probe, permitted -> show.run(), exchange::refuse);
+            }
+        };
+        calls.ask(
+                SecurityServiceGrpc.getWhoAmIMethod(), WhoAmIRequest.getDefaultInstance(), onCaller, exchange::refuse);
+    }
+
+    private void showHealth(Exchange exchange, String service, String otherwise) {
+        Consumer<HealthCheckResponse> onAnswer = answer -> {
+            if (answer.getStatus() == HealthCheckResponse.ServingStatus.SERVING) {
+                exchange.reply(new JsonOutput().tree(Map.of("status", "SERVING")));
+            } else {
+                exchange.refuse(Problem.unavailable(otherwise));
+            }
+        };
+        HealthCheckRequest request =
+                HealthCheckRequest.newBuilder().setService(service).build();
+        new NodeCalls(backend, exchange).ask(HealthGrpc.getCheckMethod(), request, onAnswer, exchange::refuse);
+    }
+
+    private void showMetrics(Exchange exchange) {
+        var unused = backend.metrics()
+                .whenComplete((text, failure) -> exchange.execute(() -> {
+                    if (failure == null) {
+                        exchange.reply(Page.METRICS.contentType, text);
+                    } else {
+                        exchange.refuse(Problem.unavailable("the node does not answer now"));
+                    }
+                }));
+    }
+}

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.http;
+
+import io.quorate.node.protocol.http.Route.Kind;
+import io.quorate.node.protocol.http.json.Shape;
+import io.quorate.v1.ClusterServiceGrpc;
+import io.quorate.v1.GroupServiceGrpc;
+import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.ReadRecord;
+import io.quorate.v1.SecurityServiceGrpc;
+import io.quorate.v1.TopicServiceGrpc;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The HTTP API. Routing and the OpenAPI description both come from this table. */
+final class Routes {
+    private static final String TOPIC = "/v1/topics/{topic}";
+    private static final String PARTITION = TOPIC + "/partitions/{partition}";
+    private static final String GROUP = "/v1/groups/{group}";
+    private static final String USER = "/v1/users/{user}";
+
+    static final List<Route> ALL = Stream.of(log(), topics(), groups(), cluster(), logins(), rights())
+            .flatMap(List::stream)
+            .toList();
+
+    private Routes() {}
+
+    private static List<Route> log() {
+        return List.of(
+                Route.of(
+                                "POST",
+                                PARTITION + "/records",
+                                LogServiceGrpc.getAppendMethod(),
+                                "Append records, all or none")
+                        .as("Append", Kind.APPEND)
+                        .withInput(shape -> shape.without("batch").inlining("records"))
+                        .withOutput(shape -> shape.inlining("result").without("requestId")),
+                read("/records", "Read records as JSON lines").as("Read", Kind.LINES),
+                read("/follow", "Follow the log as server-sent events").as("Follow", Kind.EVENTS),
+                Route.of(
+                                "GET",
+                                PARTITION + "/tail",
+                                LogServiceGrpc.getGetTailMethod(),
+                                "Get the start and end of the log")
+                        .withOutput(shape -> shape.without("maxBatchVersion")),
+                Route.of(
+                        "GET",
+                        PARTITION + "/offset",
+                        LogServiceGrpc.getFindOffsetMethod(),
+                        "Find the offset of a time"),
+                Route.of("POST", PARTITION + "/trim", LogServiceGrpc.getTrimMethod(), "Delete the oldest records"));
+    }
+
+    private static Route read(String path, String summary) {
+        return Route.of("GET", PARTITION + path, LogServiceGrpc.getReadMethod(), summary)
+                .withInput(shape -> shape.without("follow").without("plain").without("maxBatchVersion"))
+                .withOutput(shape -> Shape.of(ReadRecord.getDescriptor()));
+    }
+
+    private static List<Route> topics() {
+        return List.of(
+                Route.of("GET", "/v1/topics", TopicServiceGrpc.getListTopicsMethod(), "List the topics"),
+                Route.of("POST", "/v1/topics", TopicServiceGrpc.getCreateTopicMethod(), "Create a topic"),
+                Route.of("GET", TOPIC, TopicServiceGrpc.getDescribeTopicMethod(), "Describe a topic"),
+                Route.of("PATCH", TOPIC, TopicServiceGrpc.getAlterTopicMethod(), "Change settings or add partitions"),
+                Route.of("DELETE", TOPIC, TopicServiceGrpc.getDeleteTopicMethod(), "Delete a topic"));
+    }
+
+    private static List<Route> groups() {
+        return List.of(
+                Route.of("GET", "/v1/groups", GroupServiceGrpc.getListGroupsMethod(), "List the consumer groups"),
+                Route.of("GET", GROUP, GroupServiceGrpc.getDescribeGroupMethod(), "Get members, owners and lag"),
+                Route.of("DELETE", GROUP, GroupServiceGrpc.getDeleteGroupMethod(), "Delete a group without members"),
+                Route.of("GET", GROUP + "/offsets", GroupServiceGrpc.getGetOffsetsMethod(), "Get offsets and lag"),
+                Route.of("POST", GROUP + "/offsets", GroupServiceGrpc.getCommitMethod(), "Commit offsets"),
+                Route.of(
+                        "DELETE",
+                        GROUP + "/offsets",
+                        GroupServiceGrpc.getDeleteOffsetsMethod(),
+                        "Delete the offsets in topics that no member reads"),
+                Route.of("POST", GROUP + "/reset", GroupServiceGrpc.getResetMethod(), "Move offsets forwards or back"),
+                Route.of(
+                        "POST",
+                        GROUP + "/leave",
+                        GroupServiceGrpc.getLeaveMethod(),
+                        "Remove a member that has stopped"),
+                Route.of(
+                        "GET",
+                        GROUP + "/coordinator",
+                        GroupServiceGrpc.getFindCoordinatorMethod(),
+                        "Find the group's coordinator"));
+    }
+
+    private static List<Route> cluster() {
+        return List.of(
+                Route.of("GET", "/v1/cluster", ClusterServiceGrpc.getDescribeClusterMethod(), "Describe the cluster"),
+                Route.of(
+                        "GET",
+                        "/v1/cluster/events",
+                        ClusterServiceGrpc.getListEventsMethod(),
+                        "List this node's events"),
+                Route.of(
+                        "POST",
+                        "/v1/cluster/changes",
+                        ClusterServiceGrpc.getChangeClusterMethod(),
+                        "Change nodes or move replicas"),
+                Route.of(
+                        "POST",
+                        PARTITION + "/accept-loss",
+                        ClusterServiceGrpc.getAcceptLossMethod(),
+                        "Give up this node's damaged records"));
+    }
+
+    private static List<Route> logins() {
+        return List.of(
+                Route.of("GET", "/v1/whoami", SecurityServiceGrpc.getWhoAmIMethod(), "Get your user, rights and quota"),
+                Route.of("GET", "/v1/users", SecurityServiceGrpc.getListUsersMethod(), "List the users"),
+                Route.of("POST", "/v1/users", SecurityServiceGrpc.getCreateUserMethod(), "Create a user"),
+                Route.of("PATCH", USER, SecurityServiceGrpc.getAlterUserMethod(), "Change or disable a user"),
+                Route.of("DELETE", USER, SecurityServiceGrpc.getDeleteUserMethod(), "Delete a user"),
+                Route.of("POST", USER + "/password", SecurityServiceGrpc.getSetPasswordMethod(), "Set a password"),
+                Route.of("GET", "/v1/tokens", SecurityServiceGrpc.getListTokensMethod(), "List the tokens"),
+                Route.of("POST", "/v1/tokens", SecurityServiceGrpc.getCreateTokenMethod(), "Create a token"),
+                Route.of("DELETE", "/v1/tokens/{id}", SecurityServiceGrpc.getRevokeTokenMethod(), "Revoke a token"));
+    }
+
+    private static List<Route> rights() {
+        return List.of(
+                Route.of("GET", "/v1/acls", SecurityServiceGrpc.getListAclsMethod(), "List the rules"),
+                Route.of("POST", "/v1/acls", SecurityServiceGrpc.getAddAclsMethod(), "Add rules"),
+                Route.of("POST", "/v1/acls/remove", SecurityServiceGrpc.getRemoveAclsMethod(), "Remove rules"),
+                Route.of("GET", "/v1/acls/check", SecurityServiceGrpc.getCheckAccessMethod(), "Explain a decision"),
+                Route.of("GET", "/v1/quotas", SecurityServiceGrpc.getListQuotasMethod(), "List the quotas"),
+                Route.of("POST", "/v1/quotas", SecurityServiceGrpc.getSetQuotaMethod(), "Set a quota")
+                        .withInput(shape -> shape.inlining("quota")),
+                Route.of(
+                        "POST",
+                        "/v1/security",
+                        SecurityServiceGrpc.getSetSecurityModeMethod(),
+                        "Switch security on or off"));
+    }
+}

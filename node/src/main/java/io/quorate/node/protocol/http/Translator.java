@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
+
+import com.google.protobuf.Message;
+import io.quorate.node.protocol.http.json.BadInputException;
+import io.quorate.node.protocol.http.json.JsonInput;
+import io.quorate.node.protocol.http.json.JsonOutput;
+import io.quorate.node.protocol.http.json.Shape;
+import io.quorate.v1.AppendRequest;
+import io.quorate.v1.PlainRecords;
+import io.quorate.v1.ReadRequest;
+import io.quorate.v1.SecurityServiceGrpc;
+import io.quorate.v1.WhoAmIRequest;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.util.UrlEncoded;
+
+/** Turns an HTTP request into the gRPC request of its route, and starts the call. HTTP loop only. */
+final class Translator {
+    /** gRPC refuses a message without a reason if it exceeds the largest batch by more than this. */
+    private static final int MARGIN_BYTES = 1 << 20;
+
+    private final Backend backend;
+    private final Set<RecordStream> openReads = new LinkedHashSet<>();
+    private final CompletableFuture<Void> readsEnded = new CompletableFuture<>();
+    private boolean stopping;
+
+    Translator(Backend backend) {
+        this.backend = backend;
+    }
+
+    /** On a node with TLS, the login is checked before a large body is read. Strangers then cannot use up the memory. */
+    void serve(Exchange exchange, Route route, List<Map.Entry<String, String>> pathVariables) {
+        Request request = exchange.request();
+        boolean mayBeLarge =
+                request.getLength() > Clients.FREE_BYTES || request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING);
+        if (mayBeLarge && backend.tls().isPresent()) {
+            new NodeCalls(backend, exchange)
+                    .ask(
+                            SecurityServiceGrpc.getWhoAmIMethod(),
+                            WhoAmIRequest.getDefaultInstance(),
+                            admitted -> translate(exchange, route, pathVariables),
+                            exchange::refuse);
+        } else {
+            translate(exchange, route, pathVariables);
+        }
+    }
+
+    private void translate(Exchange exchange, Route route, List<Map.Entry<String, String>> pathVariables) {
+        Message.Builder message = route.newRequest();
+        JsonInput.readParameters(pathVariables, Shape.of(route.input().message()), message);
+        Request request = exchange.request();
+        List<Map.Entry<String, String>> query = queryOf(request);
+        // A field in the wrong place must not be ignored: it may be a condition, or ask for a dry run.
+        if (route.hasBody()) {
+            if (!query.isEmpty()) {
+                throw new BadInputException(
+                        query.get(0).getKey(),
+                        "is in the query; " + route.method() + " takes its fields in the JSON body");
+            }
+            RequestBody.receive(exchange, body -> {
+                JsonInput.readBody(body, route.input(), message);
+                call(exchange, route, message.build());
+            });
+        } else {
+            JsonInput.readParameters(query, route.input(), message);
+            RequestBody.requireEmpty(exchange, () -> call(exchange, route, message.build()));
+        }
+    }
+
+    private static List<Map.Entry<String, String>> queryOf(Request request) {
+        String query = requireNonNullElse(request.getHttpURI().getQuery(), "");
+        List<Map.Entry<String, String>> parameters = new ArrayList<>();
+        try {
+            UrlEncoded.decodeTo(query, (name, value) -> parameters.add(Map.entry(name, value)), UTF_8);
+        } catch (IllegalArgumentException malformed) {
+            throw new BadInputException("query", "must be percent-encoded UTF-8; write a percent sign as %25");
+        }
+        return parameters;
+    }
+
+    private void call(Exchange exchange, Route route, Message parsed) {
+        // The node refuses an empty list after it has checked the login. Without any list it would offer `batch`, which
+        // only gRPC has.
+        Message request = parsed instanceof AppendRequest append && !append.hasRecords()
+                ? append.toBuilder()
+                        .setRecords(PlainRecords.getDefaultInstance())
+                        .build()
+                : parsed;
+        if (request.getSerializedSize() > backend.maxBatchBytes() + MARGIN_BYTES) {
+            exchange.refuse(Problem.tooLarge("the batch", request.getSerializedSize(), backend.maxBatchBytes()));
+            return;
+        }
+        if (!exchange.client().hold(Clients.footprint(request))) {
+            exchange.refuse(exchange.noMemory());
+            return;
+        }
+        NodeCalls calls = new NodeCalls(backend, exchange);
+        Consumer<Message> reply = answer -> exchange.reply(new JsonOutput().message(route.output(), answer));
+        Optional<String> key = KeyedAppend.keyOf(exchange);
+        if (request instanceof ReadRequest read) {
+            stream(
+                    exchange,
+                    calls,
+                    read.toBuilder()
+                            .setFollow(route.kind() == Route.Kind.EVENTS)
+                            .build());
+        } else if (request instanceof AppendRequest append && key.isPresent()) {
+            KeyedAppend.start(exchange, calls, append, key.get(), reply);
+        } else if (key.isPresent() && !route.method().equals("GET")) {
+            throw new BadInputException(KeyedAppend.HEADER, "works only for appends; leave it out");
+        } else {
+            calls.ask(route.rpc(), request, reply, exchange::refuse);
+        }
+    }
+
+    private void stream(Exchange exchange, NodeCalls calls, ReadRequest request) {
+        RecordStream stream = new RecordStream(exchange, calls, request);
+        if (backend.refusesReadsOverHttp10() && !RecordStream.hasChunks(exchange)) {
+            exchange.refuse(Problem.invalid(
+                    HttpStatus.HTTP_VERSION_NOT_SUPPORTED_505,
+                    "request",
+                    "this node refuses reads over HTTP/1.0 (http.refuse_http10_reads); use HTTP/1.1, in nginx with"
+                            + " proxy_http_version 1.1"));
+            return;
+        }
+        if (stopping) {
+            stream.stop();
+            return;
+        }
+        if (openReads.size() >= exchange.limits().reads()) {
+            stream.onRefused(Problem.overloaded("this node serves " + openReads.size()
+                    + " reads over HTTP, which is three quarters of http.max_connections"));
+            return;
+        }
+        openReads.add(stream);
+        exchange.onEnd(() -> {
+            openReads.remove(stream);
+            reportIfReadsEnded();
+        });
+        stream.start();
+    }
+
+    /** Ends all reads as SHUTTING_DOWN. The future completes when their clients have got that, or have gone. */
+    CompletableFuture<Void> endReads() {
+        stopping = true;
+        List.copyOf(openReads).forEach(RecordStream::stop);
+        reportIfReadsEnded();
+        return readsEnded;
+    }
+
+    private void reportIfReadsEnded() {
+        if (stopping && openReads.isEmpty()) {
+            readsEnded.complete(null);
+        }
+    }
+}

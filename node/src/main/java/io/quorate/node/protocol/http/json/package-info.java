@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/**
+ * What does a message look like in JSON?
+ *
+ * <p>Read {@link io.quorate.node.protocol.http.json.Shape} first. {@code JsonInput}, {@code JsonOutput} and {@code Schemas}
+ * read, write and describe a shape.
+ */
+@NullMarked
+package io.quorate.node.protocol.http.json;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.port;
+
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.socket.DuplexChannel;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes one connection from its first byte to gRPC, and then leaves the pipeline. Event loop only.
+ *
+ * <pre>
+ *     first byte --- 0x16 ---> TLS handshake ---> a place at the port ---> gRPC
+ *          |                                              ^
+ *          +--- other ---> is plain text allowed? --yes---+
+ * </pre>
+ */
+final class Arrival extends ChannelDuplexHandler {
+    private static final byte TLS_HANDSHAKE = 0x16;
+
+    /** The fatal alert "protocol version". It tells a plain client that this port speaks TLS. */
+    private static final byte[] TLS_ALERT = {0x15, 3, 3, 0, 2, 2, 70};
+
+    private enum State {
+        SILENT,
+        IN_LINE,
+        HANDSHAKE,
+        ADMITTED,
+        REFUSED
+    }
+
+    private final Port port;
+    private final Channel connection;
+    private final HandshakeTurns turns;
+    private final Consumer<Attributes> toGrpc;
+
+    /** The bytes that came before the handshake got its first turn. */
+    private final Queue<ByteBuf> early = new ArrayDeque<>();
+
+    private State state = State.SILENT;
+    private Runnable lastStep = () -> {};
+    private int unfinishedSteps;
+
+    Arrival(Port port, Channel connection, HandshakeTurns turns, Consumer<Attributes> toGrpc) {
+        this.port = port;
+        this.connection = connection;
+        this.turns = turns;
+        this.toGrpc = toGrpc;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        ByteBuf bytes = (ByteBuf) message;
+        if (state == State.SILENT) {
+            choose(context, bytes.nioBuffer());
+        }
+        if (state == State.REFUSED) {
+            bytes.release();
+        } else if (state == State.IN_LINE) {
+            early.add(bytes);
+        } else {
+            context.fireChannelRead(bytes);
+        }
+    }
+
+    /** While a step waits for its turn, Netty would go on reading, and keep all bytes in memory. */
+    @Override
+    public void read(ChannelHandlerContext context) {
+        if (connection.config().isAutoRead()) {
+            context.read();
+        }
+    }
+
+    private void choose(ChannelHandlerContext context, ByteBuffer first) {
+        if (ProxyProtocol.begins(first)) {
+            state = State.REFUSED;
+            port.failed(connection, ProxyProtocol.REFUSAL);
+            context.close();
+        } else if (first.get(first.position()) == TLS_HANDSHAKE && port.takesTls()) {
+            state = State.IN_LINE;
+            // Even the set-up takes a turn: for a thousand connections at once it would hold the loop for 100 ms.
+            inTurn(() -> context.executor().execute(() -> begin(context)));
+            connection.closeFuture().addListener(closed -> {
+                turns.cancel(lastStep);
+                early.forEach(ByteBuf::release);
+                early.clear();
+            });
+        } else if (port.takesPlainText(connection)) {
+            enter(Attributes.EMPTY, false);
+        } else {
+            state = State.REFUSED;
+            port.failed(connection, "it came in plain text, but tls.mode is require");
+            // A full close could reset the connection before the client has read the alert.
+            context.writeAndFlush(Unpooled.wrappedBuffer(TLS_ALERT))
+                    .addListener(sent -> ((DuplexChannel) connection).shutdownOutput());
+        }
+    }
+
+    private void begin(ChannelHandlerContext context) {
+        if (!connection.isOpen()) {
+            return;
+        }
+        state = State.HANDSHAKE;
+        SslHandler tls = port.contextFor(connection).newHandler(context.alloc(), this::inTurn);
+        tls.handshakeFuture().addListener(handshake -> finish(tls, handshake.cause()));
+        context.pipeline().addAfter(context.name(), null, tls);
+        while (!early.isEmpty()) {
+            context.fireChannelRead(early.remove());
+        }
+        context.fireChannelReadComplete();
+    }
+
+    private void inTurn(Runnable step) {
+        unfinishedSteps++;
+        connection.config().setAutoRead(false);
+        lastStep = () -> {
+            step.run();
+            connection.eventLoop().execute(() -> {
+                unfinishedSteps--;
+                connection.config().setAutoRead(unfinishedSteps == 0);
+            });
+        };
+        // A client that renegotiates again and again must not keep new ones waiting.
+        turns.add(lastStep, state != State.HANDSHAKE);
+    }
+
+    private void finish(SslHandler tls, @Nullable Throwable failure) {
+        if (failure != null) {
+            port.failed(RefusedHandshake.failed(connection.remoteAddress(), failure));
+            return;
+        }
+        SSLSession session = tls.engine().getSession();
+        if (port.hasExpired(session)) {
+            state = State.REFUSED;
+            port.failed(RefusedHandshake.outdated(connection.remoteAddress(), session, "its certificate has expired"));
+            connection.close();
+        } else {
+            enter(
+                    Attributes.newBuilder()
+                            .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session)
+                            .build(),
+                    true);
+        }
+    }
+
+    private void enter(Attributes attributes, boolean encrypted) {
+        if (port.admit(connection, encrypted)) {
+            state = State.ADMITTED;
+            toGrpc.accept(attributes);
+            connection.pipeline().remove(this);
+        } else {
+            state = State.REFUSED;
+        }
+    }
+}

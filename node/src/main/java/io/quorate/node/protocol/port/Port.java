@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.port;
+
+import io.grpc.Attributes;
+import io.grpc.ServerCredentials;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.netty.shaded.io.netty.channel.ReflectiveChannelFactory;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.quorate.node.cluster.security.AuditEvent;
+import io.quorate.node.config.TlsMode;
+import io.quorate.node.protocol.tls.NodeTls;
+import io.quorate.node.seam.EventLoop;
+import java.net.SocketAddress;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Admits the connections of one gRPC port, and counts them. Unfinished handshakes have a limit of their own, so they
+ * never take the place of an open connection. Event loop only, unless noted.
+ */
+public final class Port {
+    private static final Logger LOG = LoggerFactory.getLogger(Port.class);
+    private static final int MAX_HANDSHAKES = 1024;
+
+    /** A peer has three connections. */
+    private static final int MAX_PEER_CONNECTIONS = 256;
+
+    /** Keeps a turn of the loop short. */
+    private static final int MAX_CLOSED_AT_ONCE = 128;
+
+    /** Strangers must not be able to fill the log. */
+    private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final boolean forPeers;
+    private final NodeTls tls;
+    private final EventLoop loop;
+    private final HandshakeTurns turns;
+    private final FairShares<Channel> arriving;
+    private final FairShares<Channel> open;
+    private final Set<Channel> ownSockets = ConcurrentHashMap.newKeySet();
+    private Consumer<AuditEvent> audit = event -> {};
+    private int plainConnections;
+    private int tlsConnections;
+    private long failedHandshakes;
+    private long refusedConnections;
+    private long nextWarningNanos;
+
+    private Port(boolean forPeers, NodeTls tls, EventLoop loop, Executor worker, int maxConnections) {
+        this.forPeers = forPeers;
+        this.tls = tls;
+        this.loop = loop;
+        this.turns = new HandshakeTurns(loop, worker);
+        this.arriving = new FairShares<>(Math.min(MAX_HANDSHAKES, maxConnections), FairShares.Victim.OLDEST);
+        this.open = new FairShares<>(maxConnections, FairShares.Victim.NEWEST);
+        this.nextWarningNanos = loop.clock().nanoTime();
+    }
+
+    /** Any thread. The worker runs the steps of handshakes. */
+    public static Port forClients(NodeTls tls, EventLoop loop, Executor worker, int maxConnections) {
+        return new Port(false, tls, loop, worker, maxConnections);
+    }
+
+    /** Any thread. With TLS, this port admits only nodes of the cluster, for all of its services. */
+    public static Port forPeers(NodeTls tls, EventLoop loop, Executor worker, int maxConnections) {
+        return new Port(true, tls, loop, worker, Math.min(MAX_PEER_CONNECTIONS, maxConnections));
+    }
+
+    /** Puts this port in front of a gRPC server. Any thread. */
+    public ServerCredentials credentials() {
+        return Negotiator.credentialsOf(this, Optional.empty());
+    }
+
+    /** Like {@link #credentials()}. A connection without TLS gets the given handler between its socket and gRPC. */
+    public ServerCredentials credentials(Function<Channel, ChannelHandler> insteadOfTls) {
+        return Negotiator.credentialsOf(this, Optional.of(insteadOfTls));
+    }
+
+    /**
+     * Lets a channel of this process in without TLS and beyond the limit of connections. The port knows its sockets by
+     * both of their addresses, which no other process can have. The channel gets no identity from this. Any thread.
+     */
+    public NettyChannelBuilder dialFromInside(NettyChannelBuilder channel, Class<? extends Channel> socketType) {
+        ChannelFactory<Channel> sockets = new ReflectiveChannelFactory<>(socketType);
+        return channel.usePlaintext().channelFactory(() -> {
+            Channel socket = sockets.newChannel();
+            ownSockets.removeIf(earlier -> !earlier.isOpen());
+            ownSockets.add(socket);
+            return socket;
+        });
+    }
+
+    /** Changes the limit of open connections. Each call closes some of those beyond it. */
+    public void limitTo(int maxConnections) {
+        open.setLimit(maxConnections);
+        for (int i = 0; i < MAX_CLOSED_AT_ONCE; i++) {
+            open.evict().ifPresent(this::refuseOpen);
+        }
+    }
+
+    public int plainConnections() {
+        return plainConnections;
+    }
+
+    public int tlsConnections() {
+        return tlsConnections;
+    }
+
+    /** Counts failed TLS handshakes, and plain connections that the mode forbids. */
+    public long failedHandshakes() {
+        return failedHandshakes;
+    }
+
+    /** Counts the connections that were closed at a limit. */
+    public long refusedConnections() {
+        return refusedConnections;
+    }
+
+    void arrive(Channel connection, Consumer<Attributes> toGrpc) {
+        connection.pipeline().addFirst(new Arrival(this, connection, turns, toGrpc));
+        arriving.add(connection.remoteAddress(), connection)
+                .ifPresent(loser -> refuse(loser, arriving.limit() + " unfinished handshakes"));
+        connection.closeFuture().addListener(closed -> arriving.remove(connection));
+    }
+
+    boolean takesTls() {
+        return tls.mode() != TlsMode.OFF;
+    }
+
+    boolean takesPlainText(Channel connection) {
+        return tls.mode().takesPlainText() || isOwn(connection);
+    }
+
+    boolean hasExpired(SSLSession session) {
+        return tls.hasExpired(session);
+    }
+
+    SslContext contextFor(Channel connection) {
+        return tls.accept(connection, forPeers);
+    }
+
+    /** Returns false if there is no place for the connection. It is closed then. */
+    boolean admit(Channel connection, boolean encrypted) {
+        arriving.remove(connection);
+        if (isOwn(connection)) {
+            return true;
+        }
+        if (!encrypted) {
+            tls.notePlainText();
+        }
+        count(encrypted, 1);
+        open.add(connection.remoteAddress(), connection).ifPresent(this::refuseOpen);
+        connection.closeFuture().addListener(closed -> {
+            open.remove(connection);
+            count(encrypted, -1);
+        });
+        return connection.isOpen();
+    }
+
+    /** Sends the certificates that this port refuses to the audit log from now on. */
+    public void auditTo(Consumer<AuditEvent> log) {
+        audit = log;
+    }
+
+    void failed(Channel connection, String why) {
+        failed(new RefusedHandshake(connection.remoteAddress(), why, Optional.empty()));
+    }
+
+    void failed(RefusedHandshake handshake) {
+        failed(name(), handshake);
+    }
+
+    /** Counts, logs and audits a refusal, also one of another port of this process. */
+    public void failed(String port, RefusedHandshake handshake) {
+        failedHandshakes++;
+        Optional<AuditEvent> event = handshake.event(port);
+        event.ifPresent(audit);
+        warn(
+                port,
+                handshake.remote(),
+                handshake.why()
+                        + event.map(refusal -> " (" + refusal.credential() + ")")
+                                .orElse(""));
+    }
+
+    private String name() {
+        return forPeers ? "peer" : "client";
+    }
+
+    private void refuseOpen(Channel connection) {
+        refuse(connection, open.limit() + " connections" + (forPeers ? "" : " (limits.max_connections, ulimit -n)"));
+    }
+
+    private void refuse(Channel connection, String limit) {
+        refusedConnections++;
+        warn(name(), connection.remoteAddress(), "its address has the most of the " + limit + " that the port allows");
+        // From here the socket closes at once. gRPC would wait for the open calls.
+        connection.pipeline().firstContext().close();
+    }
+
+    private boolean isOwn(Channel accepted) {
+        return ownSockets.stream()
+                .anyMatch(own -> own.isActive()
+                        && accepted.remoteAddress().equals(own.localAddress())
+                        && accepted.localAddress().equals(own.remoteAddress()));
+    }
+
+    private void count(boolean encrypted, int change) {
+        if (encrypted) {
+            tlsConnections += change;
+        } else {
+            plainConnections += change;
+        }
+    }
+
+    private void warn(String port, @Nullable SocketAddress remote, String why) {
+        long now = loop.clock().nanoTime();
+        if (now - nextWarningNanos >= 0) {
+            nextWarningNanos = now + WARNING_INTERVAL_NANOS;
+            LOG.warn("the {} port has dropped a connection from {}: {}", port, remote, why);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc;
+
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+
+/**
+ * The off-heap buffers of all sockets on one event loop. Flow control limits how much is in use.
+ *
+ * <p>Memory is allocated in chunks of {@link #CHUNK_BYTES}, and an unused chunk goes back to the operating system. With
+ * gRPC's default chunks of 2 MiB, nearly every batch of 1 MiB would map, zero and unmap memory.
+ *
+ * <p>Thread-safe, but tuned for a single thread.
+ */
+public final class SocketMemory {
+    /** Twice the bytes in flight to one peer, so that a chunk is rarely empty under load. */
+    public static final int CHUNK_BYTES = 16 << 20;
+
+    /** One arena is enough, because a loop is one thread. Heap buffers are not pooled. */
+    private static final int DIRECT_ARENAS = 1;
+
+    private static final int HEAP_ARENAS = 0;
+
+    private final PooledByteBufAllocator allocator = new PooledByteBufAllocator(
+            true,
+            HEAP_ARENAS,
+            DIRECT_ARENAS,
+            PooledByteBufAllocator.defaultPageSize(),
+            Integer.numberOfTrailingZeros(CHUNK_BYTES / PooledByteBufAllocator.defaultPageSize()),
+            PooledByteBufAllocator.defaultSmallCacheSize(),
+            PooledByteBufAllocator.defaultNormalCacheSize(),
+            false);
+
+    /** Bytes that were taken from the operating system and not given back, in use or not. */
+    public long heldBytes() {
+        return allocator.metric().usedDirectMemory();
+    }
+
+    ByteBufAllocator allocator() {
+        return allocator;
+    }
+
+    /** Makes all connections of the server use this memory. */
+    NettyServerBuilder giveTo(NettyServerBuilder server) {
+        return server.withChildOption(ChannelOption.ALLOCATOR, allocator);
+    }
+
+    /** Makes the channel use this memory. */
+    public NettyChannelBuilder giveTo(NettyChannelBuilder channel) {
+        return channel.withOption(ChannelOption.ALLOCATOR, allocator);
+    }
+}

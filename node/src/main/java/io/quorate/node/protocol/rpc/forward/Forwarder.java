@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc.forward;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.StatusRuntimeException;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.protocol.rpc.CallGate;
+import io.quorate.node.protocol.rpc.ErrorMapping;
+import io.quorate.node.protocol.rpc.GrpcServers;
+import io.quorate.node.protocol.rpc.UnreadBudget;
+import io.quorate.raft.log.NodeId;
+import io.quorate.wire.Forwarding;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Lets a client use any node. If a service refuses a request as NOT_LEADER, this interceptor sends the request to the
+ * leader and hands back the leader's answer. That is safe, because NOT_LEADER means that the request had no effect.
+ *
+ * <p>The request goes to the leader's peer port, since nodes often cannot reach the address that clients use. That port
+ * has no forwarder, so a request takes one hop at most. Event loop only.
+ */
+public final class Forwarder implements ServerInterceptor {
+    static final int MAX_REQUEST_BYTES = 32 << 20;
+
+    /** Reads have a limit of their own, so that paused readers cannot shut out writers. */
+    static final int MAX_READS = 256;
+
+    static final int MAX_UNARY_CALLS = GrpcServers.MAX_PEER_CALLS_PER_CONNECTION - MAX_READS;
+
+    private static final long NO_CONTACT_RETRY_MILLIS = 50;
+
+    private final String clusterId;
+    private final PeerChannels peers;
+    private final UnreadBudget unread;
+    private final ForwardBudget requestBytes = new ForwardBudget(MAX_REQUEST_BYTES, "bytes of requests");
+    private final ForwardBudget unaryCalls = new ForwardBudget(MAX_UNARY_CALLS, "requests");
+    private final ForwardBudget reads = new ForwardBudget(MAX_READS, "reads");
+    private final Set<Hop<?, ?>> hops = new LinkedHashSet<>();
+
+    public Forwarder(String clusterId, PeerChannels peers, UnreadBudget unread) {
+        this.clusterId = clusterId;
+        this.peers = peers;
+        this.unread = unread;
+    }
+
+    @Override
+    public <Q, P> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
+        String wish = headers.get(Forwarding.HEADER);
+        if (Forwarding.NEVER.equalsIgnoreCase(wish)
+                || !call.getMethodDescriptor().getType().clientSendsOneMessage()) {
+            return next.startCall(call, headers);
+        }
+        boolean always = Forwarding.ALWAYS.equalsIgnoreCase(wish);
+        if (wish != null && !always) {
+            refuse(call, unknownWish(wish));
+            return new ServerCall.Listener<>() {};
+        }
+        return new ForwardableCall<>(call, this, requestBytes, always).start(headers, next);
+    }
+
+    /** Ends the forwarded reads, which would otherwise hold up the node's stop for its whole grace period. */
+    public void shutDown() {
+        List.copyOf(hops).forEach(hop -> hop.endRead(CallGate.shuttingDown()));
+    }
+
+    /** Starts the call to the leader that the refusal names. If that is impossible, it refuses the client's call. */
+    <Q, P> Optional<Hop<Q, P>> hopFor(ServerCall<Q, P> client, Q request, Refusal notLeader, Context context) {
+        NodeId leader = new NodeId(Integer.parseInt(notLeader.metadata().get("leader_id")));
+        Optional<Channel> channel = peers.to(leader);
+        if (channel.isEmpty()) {
+            refuse(
+                    client,
+                    Refusal.of(Reason.NO_LEADER, "this node has no contact with the leader, node " + leader.value())
+                            .retryAfter(NO_CONTACT_RETRY_MILLIS));
+            return Optional.empty();
+        }
+        ForwardBudget calls = client.getMethodDescriptor().getType().serverSendsOneMessage() ? unaryCalls : reads;
+        if (!calls.take(1)) {
+            refuse(client, calls.refusal(notLeader));
+            return Optional.empty();
+        }
+        // The context of the client's call carries its caller, deadline, cancellation and account of unread responses.
+        Context previous = context.attach();
+        try {
+            ClientCall<Q, P> toLeader = channel.get().newCall(client.getMethodDescriptor(), CallOptions.DEFAULT);
+            Hop<Q, P> hop = new Hop<>(client, toLeader, request, notLeader, unread, ended -> {
+                calls.giveBack(1);
+                hops.remove(ended);
+            });
+            hops.add(hop);
+            hop.start(new Addressee(clusterId, leader));
+            return Optional.of(hop);
+        } finally {
+            context.detach(previous);
+        }
+    }
+
+    static void refuse(ServerCall<?, ?> call, Refusal refusal) {
+        StatusRuntimeException status = ErrorMapping.toStatus(refusal);
+        call.close(status.getStatus(), status.getTrailers());
+    }
+
+    private static Refusal unknownWish(String wish) {
+        String header = Forwarding.HEADER.name();
+        return Refusal.of(Reason.INVALID_ARGUMENT, header + " must be never, always or absent, was \"" + wish + "\"")
+                .with("field", header);
+    }
+}

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc.guard;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.WireFormat;
+import io.quorate.v1.AppendRequest;
+import io.quorate.v1.PlainRecord;
+import java.io.IOException;
+
+/**
+ * Counts the objects that a protobuf message would become, without making them. Two bytes on the wire can be an object of
+ * fifty, so the size of a message does not limit its memory.
+ */
+final class MessageParts {
+    /** Deeper than any message of the protocols. */
+    private static final int MAX_DEPTH = 16;
+
+    private final int limit;
+    private boolean inAppend;
+    private int parts;
+    private int appendedRecords;
+    private int unknownFields;
+
+    /** @param limit counting stops above it */
+    MessageParts(int limit) {
+        this.limit = limit;
+    }
+
+    /** Nested messages and elements of repeated fields, and the scanned messages themselves. */
+    int parts() {
+        return parts;
+    }
+
+    /** The plain records of an Append. They are not among the {@link #parts}, because they can stay bytes. */
+    int appendedRecords() {
+        return appendedRecords;
+    }
+
+    int unknownFields() {
+        return unknownFields;
+    }
+
+    /**
+     * Adds a message to the counts.
+     *
+     * @throws IOException if the bytes are not a message
+     */
+    void scan(byte[] message, Descriptor type) throws IOException {
+        inAppend = type.equals(AppendRequest.getDescriptor());
+        scan(CodedInputStream.newInstance(message), type, 0);
+    }
+
+    private void scan(CodedInputStream input, Descriptor type, int depth) throws IOException {
+        if (depth > MAX_DEPTH) {
+            throw new InvalidProtocolBufferException("it is nested more than " + MAX_DEPTH + " deep");
+        }
+        if (inAppend && type.equals(PlainRecord.getDescriptor())) {
+            appendedRecords++;
+        } else {
+            parts++;
+        }
+        while (parts <= limit && !input.isAtEnd()) {
+            int tag = input.readTag();
+            int wireType = WireFormat.getTagWireType(tag);
+            if (wireType == WireFormat.WIRETYPE_START_GROUP || wireType == WireFormat.WIRETYPE_END_GROUP) {
+                throw new InvalidProtocolBufferException("it has a group, which proto3 does not allow");
+            }
+            FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+            boolean hasLength = wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED;
+            if (field == null
+                    || !(wireType == field.getLiteType().getWireType() || (hasLength && field.isPackable()))) {
+                input.skipField(tag);
+                unknownFields++;
+            } else if (field.getType() == FieldDescriptor.Type.MESSAGE) {
+                int outer = input.pushLimit(input.readRawVarint32());
+                scan(input, field.getMessageType(), depth + 1);
+                input.popLimit(outer);
+            } else if (hasLength && field.isPackable()) {
+                // Each byte may be a number.
+                int length = input.readRawVarint32();
+                input.skipRawBytes(length);
+                parts += length;
+            } else {
+                input.skipField(tag);
+                parts += field.isRepeated() ? 1 : 0;
+            }
+        }
+    }
+}

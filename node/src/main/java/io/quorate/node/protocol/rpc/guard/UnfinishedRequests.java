@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc.guard;
+
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.protocol.rpc.ClientStream;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Limits the memory of the bytes that have arrived and that no service has got yet. gRPC keeps the start of a message
+ * until the rest comes, which may be never. It keeps the request of a unary call until the client closes its side. And it
+ * keeps a whole flow-control window for each stream whose service asks for no more messages.
+ *
+ * <p>Above the limit, the calls that have been silent for the longest time are ended. So stalled clients cannot keep
+ * others out. Event loop only.
+ */
+final class UnfinishedRequests extends ServerStreamTracer.Factory {
+    private static final Context.Key<Upload> UPLOAD = Context.key("upload");
+    private static final long RETRY_MILLIS = 1_000;
+
+    /** The flag and the length in front of each gRPC message. */
+    private static final int PREFIX_BYTES = 5;
+
+    /** The objects that keep one frame. */
+    private static final int FRAME_OVERHEAD_BYTES = 128;
+
+    /**
+     * A frame that shares the buffer of a socket's read may keep many times its size alive. That is allowed only for
+     * large frames, where it saves time, and only while little memory is in use.
+     */
+    private static final int MIN_SHARED_FRAME_BYTES = 12 << 10;
+
+    private static final int MAX_BYTES_WHILE_SHARING = 4 << 20;
+
+    private final long limitBytes;
+
+    /** The uploads that hold bytes, in the order of their last progress. */
+    private final Set<Upload> holders = new LinkedHashSet<>();
+
+    private long usedBytes;
+
+    UnfinishedRequests(long limitBytes) {
+        this.limitBytes = limitBytes;
+    }
+
+    /** The upload of the current call. */
+    static Upload upload() {
+        return UPLOAD.get();
+    }
+
+    @Override
+    public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+        return new Upload();
+    }
+
+    /** Never ends the last holder, so that the largest request can pass. */
+    private void makeRoom() {
+        while (usedBytes > limitBytes && holders.size() > 1) {
+            Upload stalest = holders.iterator().next();
+            Refusal refusal = Refusal.of(
+                            Reason.OVERLOADED,
+                            "unfinished requests take " + usedBytes + " bytes on this node, and the limit is "
+                                    + limitBytes
+                                    + "; this one has been silent for the longest time, so send it again in one go")
+                    .retryAfter(RETRY_MILLIS);
+            stalest.close();
+            stalest.end.accept(refusal);
+        }
+    }
+
+    /** The bytes that one call has received and that its service has not got yet. */
+    final class Upload extends ServerStreamTracer implements ClientStream.Arrivals {
+        /** The heap of the last request that the service has got. It does not count towards the limit. */
+        long parsedBytes;
+
+        private Consumer<Refusal> end = refusal -> {};
+        private boolean closed;
+
+        /** The bytes that wait, and the memory that is counted for them. */
+        private long waitingBytes;
+
+        private long heldBytes;
+
+        /** The part of the next message that gRPC has taken from the frames. */
+        private long messageBytes;
+
+        /** @param end ends the call and frees its bytes */
+        void whenEvicted(Consumer<Refusal> end) {
+            this.end = end;
+        }
+
+        @Override
+        public boolean beforeFrame(int bytes) {
+            if (closed) {
+                return false;
+            }
+            waitingBytes += bytes;
+            hold(heldBytes + bytes + FRAME_OVERHEAD_BYTES);
+            return bytes < MIN_SHARED_FRAME_BYTES || usedBytes > MAX_BYTES_WHILE_SHARING;
+        }
+
+        @Override
+        public void afterFrame() {
+            makeRoom();
+        }
+
+        /** Stops counting the message that the service gets now. Returns its size on the wire. */
+        long release() {
+            long released = messageBytes;
+            messageBytes = 0;
+            long left = Math.max(0, waitingBytes - PREFIX_BYTES - released);
+            hold(left == 0 ? 0 : heldBytes * left / waitingBytes);
+            waitingBytes = left;
+            return released;
+        }
+
+        void close() {
+            closed = true;
+            hold(0);
+        }
+
+        private void hold(long bytes) {
+            usedBytes += bytes - heldBytes;
+            heldBytes = bytes;
+            holders.remove(this);
+            if (bytes > 0) {
+                holders.add(this);
+            }
+        }
+
+        @Override
+        public Context filterContext(Context context) {
+            return context.withValue(UPLOAD, this);
+        }
+
+        @Override
+        public void inboundWireSize(long bytes) {
+            messageBytes += bytes;
+        }
+    }
+}

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc.log;
+
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.protocol.rpc.CallGate;
+import io.quorate.node.protocol.rpc.ErrorMapping;
+import io.quorate.node.protocol.rpc.Requests;
+import io.quorate.v1.AppendSessionRequest;
+import io.quorate.v1.AppendSessionResponse;
+
+/**
+ * Carries one {@link AppendSession} on a stream of its own. Event loop only.
+ *
+ * <p>The call requests the next message only while the session has room. HTTP/2 flow control then holds back the
+ * client, which limits memory.
+ *
+ * <p>The results of one turn leave in one response. While the client has not read the previous response, results
+ * collect for the next one.
+ */
+final class AppendSessionCall implements StreamObserver<AppendSessionRequest>, AppendSession.Outlet, OpenStreams.Call {
+    private final LogContext context;
+    private final ServerCallStreamObserver<AppendSessionResponse> client;
+    private final AppendSession session;
+    private final Runnable flush = this::flush;
+
+    private Runnable endSigns = () -> {};
+    private boolean messageRequested;
+    private boolean flushScheduled;
+
+    AppendSessionCall(LogContext context, ServerCallStreamObserver<AppendSessionResponse> client) {
+        this.context = context;
+        this.client = client;
+        this.session = new AppendSession(context, this);
+    }
+
+    void start() {
+        client.disableAutoRequest();
+        client.setOnCancelHandler(this::end);
+        client.setOnCloseHandler(this::end);
+        client.setOnReadyHandler(this::sendIfReady);
+        if (context.streams().admit(this, client)) {
+            endSigns = context.signs().begin(this::sendSignOfLife);
+            requestMessage();
+        } else {
+            end();
+        }
+    }
+
+    @Override
+    public void onNext(AppendSessionRequest request) {
+        messageRequested = false;
+        if (session.isNew() && request.hasOpen()) {
+            session.open(request.getOpen());
+        } else if (session.isNew()) {
+            session.refuse(Requests.invalid("open", "the first message of a session must set it"));
+        } else if (request.hasBatch()) {
+            session.append(request.getBatch());
+        } else {
+            session.refuse(Requests.invalid("batch", "every message of a session but the first must set it"));
+        }
+        requestMessage();
+    }
+
+    @Override
+    public void onCompleted() {
+        session.drain();
+    }
+
+    @Override
+    public void onError(Throwable cancelled) {
+        end();
+    }
+
+    @Override
+    public void shutDown() {
+        session.drainThenRefuse(CallGate.shuttingDown());
+    }
+
+    @Override
+    public void onAnswers() {
+        if (!flushScheduled) {
+            flushScheduled = true;
+            context.loop().execute(flush);
+        }
+    }
+
+    @Override
+    public void onFinished() {
+        session.takeAnswers().ifPresent(client::onNext);
+        client.onCompleted();
+        end();
+    }
+
+    @Override
+    public void onRefused(Refusal refusal, boolean retryable) {
+        session.takeAnswers().ifPresent(client::onNext);
+        client.onError(ErrorMapping.withRetryable(refusal, retryable));
+        end();
+    }
+
+    private void sendSignOfLife() {
+        if (client.isReady()) {
+            session.signOfLife(client::onNext);
+        }
+    }
+
+    private void requestMessage() {
+        if (!messageRequested && (session.isNew() || session.wantsBatch())) {
+            messageRequested = true;
+            client.request(1);
+        }
+    }
+
+    private void flush() {
+        flushScheduled = false;
+        sendIfReady();
+    }
+
+    private void sendIfReady() {
+        if (client.isReady()) {
+            session.takeAnswers().ifPresent(client::onNext);
+            requestMessage();
+        }
+    }
+
+    private void end() {
+        session.cancel();
+        endSigns.run();
+        context.streams().remove(this);
+    }
+}

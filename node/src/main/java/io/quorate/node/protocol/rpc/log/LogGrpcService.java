@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc.log;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.BindableService;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.protocol.rpc.AliasingMarshaller;
+import io.quorate.node.protocol.rpc.Answers;
+import io.quorate.node.protocol.rpc.CallGate;
+import io.quorate.node.protocol.rpc.ErrorMapping;
+import io.quorate.node.protocol.rpc.PayloadBytes;
+import io.quorate.node.protocol.rpc.Requests;
+import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
+import io.quorate.node.protocol.rpc.SignsOfLife;
+import io.quorate.node.seam.EventLoop;
+import io.quorate.v1.AppendLaneRequest;
+import io.quorate.v1.AppendLaneResponse;
+import io.quorate.v1.AppendRequest;
+import io.quorate.v1.AppendResponse;
+import io.quorate.v1.AppendResult;
+import io.quorate.v1.AppendSessionBatch;
+import io.quorate.v1.AppendSessionOpen;
+import io.quorate.v1.AppendSessionOpened;
+import io.quorate.v1.AppendSessionRequest;
+import io.quorate.v1.AppendSessionResponse;
+import io.quorate.v1.Durability;
+import io.quorate.v1.FindOffsetRequest;
+import io.quorate.v1.FindOffsetResponse;
+import io.quorate.v1.GetTailRequest;
+import io.quorate.v1.GetTailResponse;
+import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.MultiAppendRequest;
+import io.quorate.v1.MultiAppendResponse;
+import io.quorate.v1.MultiReadRequest;
+import io.quorate.v1.MultiReadResponse;
+import io.quorate.v1.ReadRequest;
+import io.quorate.v1.ReadResponse;
+import io.quorate.v1.TrimRequest;
+import io.quorate.v1.TrimResponse;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Implements {@code quorate.v1.LogService} with a {@link NodeApi}. Event loop only. */
+public final class LogGrpcService implements BindableService {
+    private final LogContext context;
+
+    /**
+     * @param api is called only after a call has passed the {@link CallGate}, so the node is running
+     * @param decodeThread decodes batches for the readers that cannot; it must run one task at a time
+     * @param maxBatchBytes the largest batch that any topic may take
+     */
+    public LogGrpcService(Supplier<NodeApi> api, EventLoop loop, Executor decodeThread, int maxBatchBytes) {
+        this.context = new LogContext(
+                api,
+                loop,
+                new SignsOfLife(loop),
+                new OpenStreams(),
+                new WaitingAppends(),
+                new DecodeTurns(loop, decodeThread),
+                maxBatchBytes);
+    }
+
+    @Override
+    public ServerServiceDefinition bindService() {
+        return AliasingMarshaller.applyTo(new Handlers().bindService());
+    }
+
+    /**
+     * Loads the classes that an append session needs. Otherwise the event loop would usually do that during a change of
+     * leader. Call it early, on any thread.
+     */
+    @SuppressWarnings("IgnoredPureGetter") // The calls only load classes.
+    public static void prepare() {
+        try {
+            AppendSessionRequest.parseFrom(AppendSessionRequest.newBuilder()
+                    .setOpen(AppendSessionOpen.newBuilder().setTopic("").setGeneration(1))
+                    .build()
+                    .toByteString());
+            AppendSessionBatch sent = AppendSessionRequest.parseFrom(AppendSessionRequest.newBuilder()
+                            .setBatch(AppendSessionBatch.newBuilder().setBatch(ByteString.copyFromUtf8("batch")))
+                            .build()
+                            .toByteString())
+                    .getBatch();
+            PayloadBytes.toPayload(sent.getBatch());
+            MultiAppendRequest.parseFrom(MultiAppendRequest.newBuilder()
+                    .addItems(AppendLaneRequest.newBuilder().setBatch(sent))
+                    .build()
+                    .toByteString());
+        } catch (InvalidProtocolBufferException impossible) {
+            throw new AssertionError("cannot parse a message that was just encoded", impossible);
+        }
+        AppendSessionResponse.newBuilder()
+                .setOpened(AppendSessionOpened.newBuilder().setGeneration(1).setNextOffset(1))
+                .addResults(AppendResult.newBuilder()
+                        .setRequestId(1)
+                        .setGeneration(1)
+                        .setDurability(Durability.DURABILITY_QUORUM_FSYNC))
+                .build()
+                .toByteString();
+        MultiAppendResponse.newBuilder()
+                .addItems(AppendLaneResponse.newBuilder().setLane(1))
+                .build()
+                .toByteString();
+    }
+
+    /** Ends all reads now. Each append session ends once its pending batches are answered. */
+    public void shutDown() {
+        context.streams().shutDown();
+    }
+
+    /** Whether no session and no read is open. */
+    public boolean isIdle() {
+        return context.streams().isEmpty();
+    }
+
+    private final class Handlers extends LogServiceGrpc.LogServiceImplBase {
+        @Override
+        public void append(AppendRequest request, StreamObserver<AppendResponse> client) {
+            try {
+                UnaryAppend.serve(context, request, client);
+            } catch (InvalidRequestException invalid) {
+                client.onError(ErrorMapping.toStatus(invalid.refusal()));
+            }
+        }
+
+        @Override
+        public StreamObserver<AppendSessionRequest> appendSession(StreamObserver<AppendSessionResponse> client) {
+            AppendSessionCall call =
+                    new AppendSessionCall(context, (ServerCallStreamObserver<AppendSessionResponse>) client);
+            call.start();
+            return call;
+        }
+
+        @Override
+        public StreamObserver<MultiAppendRequest> multiAppend(StreamObserver<MultiAppendResponse> client) {
+            MultiAppendCall call = new MultiAppendCall(context, (ServerCallStreamObserver<MultiAppendResponse>) client);
+            call.start();
+            return call;
+        }
+
+        @Override
+        public StreamObserver<MultiReadRequest> multiRead(StreamObserver<MultiReadResponse> client) {
+            MultiReadCall call = new MultiReadCall(context, (ServerCallStreamObserver<MultiReadResponse>) client);
+            call.start();
+            return call;
+        }
+
+        @Override
+        public void read(ReadRequest request, StreamObserver<ReadResponse> client) {
+            new ReadCall(context, (ServerCallStreamObserver<ReadResponse>) client).start(request);
+        }
+
+        @Override
+        public void getTail(GetTailRequest request, StreamObserver<GetTailResponse> client) {
+            try {
+                TopicPartition partition =
+                        Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId());
+                ReadConsistency consistency = ReadRequests.consistency(request.getConsistency());
+                whenKnown(
+                        partition,
+                        client,
+                        node -> node.tail(
+                                partition,
+                                consistency,
+                                tail -> Answers.send(client, tail, marks -> GetTailResponse.newBuilder()
+                                        .setLowWatermark(marks.lowWatermark())
+                                        .setHighWatermark(marks.highWatermark())
+                                        .setGeneration(marks.generation())
+                                        .setLeaderId(marks.leaderId())
+                                        .setMaxBatchVersion(node.maxBatchVersion())
+                                        .build())));
+            } catch (InvalidRequestException invalid) {
+                client.onError(ErrorMapping.toStatus(invalid.refusal()));
+            }
+        }
+
+        @Override
+        public void findOffset(FindOffsetRequest request, StreamObserver<FindOffsetResponse> client) {
+            try {
+                TopicPartition partition =
+                        Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId());
+                long appendTimeMillis = Requests.number("append_time_ms", request.getAppendTimeMs());
+                ReadConsistency consistency = ReadRequests.consistency(request.getConsistency());
+                whenKnown(
+                        partition,
+                        client,
+                        node -> node.findOffset(
+                                partition,
+                                appendTimeMillis,
+                                consistency,
+                                result -> Answers.send(client, result, found -> FindOffsetResponse.newBuilder()
+                                        .setOffset(found.offset())
+                                        .setLowWatermark(found.marks().lowWatermark())
+                                        .setHighWatermark(found.marks().highWatermark())
+                                        .setGeneration(found.marks().generation())
+                                        .build())));
+            } catch (InvalidRequestException invalid) {
+                client.onError(ErrorMapping.toStatus(invalid.refusal()));
+            }
+        }
+
+        @Override
+        public void trim(TrimRequest request, StreamObserver<TrimResponse> client) {
+            try {
+                TopicPartition partition =
+                        Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId());
+                long beforeOffset = Requests.number("before_offset", request.getBeforeOffset());
+                whenKnown(
+                        partition,
+                        client,
+                        node -> node.trim(
+                                partition,
+                                beforeOffset,
+                                result -> Answers.send(client, result, marks -> TrimResponse.newBuilder()
+                                        .setLowWatermark(marks.lowWatermark())
+                                        .setHighWatermark(marks.highWatermark())
+                                        .setGeneration(marks.generation())
+                                        .build())));
+            } catch (InvalidRequestException invalid) {
+                client.onError(ErrorMapping.toStatus(invalid.refusal()));
+            }
+        }
+
+        private void whenKnown(TopicPartition partition, StreamObserver<?> client, Consumer<NodeApi> answer) {
+            NodeApi node = context.api();
+            Answers.whenKnown(node, partition, client, () -> answer.accept(node));
+        }
+    }
+}

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc.log;
+
+import io.grpc.stub.StreamObserver;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.door.quota.Tenant;
+import io.quorate.node.door.quota.UserShares;
+import io.quorate.node.protocol.rpc.ErrorMapping;
+import io.quorate.node.protocol.rpc.GrpcServers;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Counts and limits the streams and lanes that are open on a node. Event loop only. */
+final class OpenStreams {
+    /** Room for 32 clients that each write and read 1,000 partitions on this node. */
+    static final int MAX_LANES = 65_536;
+
+    /** A sign of life visits all lanes of its stream in one task, which must stay short. */
+    static final int MAX_LANES_PER_STREAM = 16_384;
+
+    private static final long RETRY_MILLIS = 1_000;
+
+    /** A stream that the node ends when it stops. */
+    interface Call {
+        void shutDown();
+    }
+
+    private final Set<Call> calls = new LinkedHashSet<>();
+    private final UserShares laneShares = new UserShares(MAX_LANES, "open lanes", RETRY_MILLIS);
+    private int lanes;
+
+    /** Counts the call, or refuses it and returns false. */
+    boolean admit(Call call, StreamObserver<?> client) {
+        if (calls.size() >= GrpcServers.MAX_OPEN_STREAMS) {
+            client.onError(
+                    ErrorMapping.toStatus(atLimit("the node has " + calls.size() + " append sessions and reads")));
+            return false;
+        }
+        calls.add(call);
+        return true;
+    }
+
+    void remove(Call call) {
+        calls.remove(call);
+    }
+
+    /** Counts one more lane, or returns the refusal. */
+    Optional<Refusal> admitLane(Tenant tenant, int lanesOfStream) {
+        if (lanesOfStream >= MAX_LANES_PER_STREAM) {
+            return Optional.of(atLimit("this stream has " + lanesOfStream + " lanes"));
+        }
+        if (lanes >= MAX_LANES) {
+            return Optional.of(atLimit("the node has " + lanes + " lanes"));
+        }
+        Optional<Refusal> refusal = laneShares.take(tenant, 1);
+        if (refusal.isEmpty()) {
+            lanes++;
+        }
+        return refusal;
+    }
+
+    void removeLane(Tenant tenant) {
+        laneShares.giveBack(tenant, 1);
+        lanes--;
+    }
+
+    void shutDown() {
+        List.copyOf(calls).forEach(Call::shutDown);
+    }
+
+    boolean isEmpty() {
+        return calls.isEmpty() && lanes == 0;
+    }
+
+    private static Refusal atLimit(String count) {
+        return Refusal.of(Reason.OVERLOADED, count + " open, which is its limit; close some")
+                .retryAfter(RETRY_MILLIS);
+    }
+}

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc.log;
+
+import com.google.protobuf.ByteString;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.protocol.rpc.Requests;
+import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
+import io.quorate.node.protocol.rpc.UnparsedRecords;
+import io.quorate.raft.log.Payload;
+import io.quorate.v1.PlainHeader;
+import io.quorate.v1.PlainRecord;
+import io.quorate.v1.PlainRecords;
+import io.quorate.wire.BatchCompressor;
+import io.quorate.wire.BatchHeader;
+import io.quorate.wire.RecordBatch;
+import io.quorate.wire.RecordBatchBuilder;
+import io.quorate.wire.RecordHeader;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Encodes plain records as one batch. It writes version 1, which every node and reader takes, and which holds any
+ * producer id. Only a record without a value needs version 2.
+ */
+final class PlainBatch {
+    private final PlainRecords records;
+    private final ByteString unparsed;
+    private final int maxBatchBytes;
+    private int count;
+    private boolean needsVersion2;
+
+    private PlainBatch(PlainRecords records, ByteString unparsed, int maxBatchBytes) {
+        this.records = records;
+        this.unparsed = unparsed;
+        this.maxBatchBytes = maxBatchBytes;
+    }
+
+    /** @param unparsed further records; see {@link UnparsedRecords} */
+    static Payload encode(PlainRecords records, ByteString unparsed, LogContext context)
+            throws InvalidRequestException {
+        return new PlainBatch(records, unparsed, context.maxBatchBytes())
+                .encodeAt(context.api().timeMillis());
+    }
+
+    /** @param nowMillis the timestamp of records that have none */
+    private Payload encodeAt(long nowMillis) throws InvalidRequestException {
+        forEach(this::survey);
+        if (count == 0) {
+            throw new InvalidRequestException("records", "at least one, was empty");
+        }
+        checkProducer();
+        long producerId = records.getProducerId();
+        int epoch = records.getProducerEpoch();
+        long sequence = needsVersion2 ? BatchHeader.wrapSequence(records.getBaseSequence()) : records.getBaseSequence();
+        if (needsVersion2 && !BatchHeader.fitsVersion2(producerId, epoch, sequence)) {
+            throw new InvalidRequestException(
+                    "no_value",
+                    "needs a producer id below 2^63 and an epoch up to " + Short.MAX_VALUE + ", were "
+                            + Long.toUnsignedString(producerId) + " and " + epoch);
+        }
+        int expectedBytes = BatchHeader.BYTES
+                + records.getSerializedSize()
+                + unparsed.size()
+                + count * RecordBatch.MIN_RECORD_BYTES;
+        RecordBatchBuilder batch = needsVersion2
+                ? RecordBatchBuilder.version2(expectedBytes, BatchCompressor.NONE)
+                : new RecordBatchBuilder(expectedBytes);
+        forEach(record -> add(batch, record, nowMillis));
+        return Payload.wrap(batch.build(producerId, epoch, sequence));
+    }
+
+    private void forEach(UnparsedRecords.Visitor visitor) throws InvalidRequestException {
+        for (PlainRecord record : records.getRecordsList()) {
+            visitor.visit(record);
+        }
+        UnparsedRecords.forEach(unparsed, visitor);
+    }
+
+    /** Stops at more records than any batch can hold. That limits the memory and the event loop's time. */
+    private void survey(PlainRecord record) throws InvalidRequestException {
+        if (record.getHeadersCount() > RecordBatch.MAX_HEADERS) {
+            throw new InvalidRequestException(
+                    "headers", "at most " + RecordBatch.MAX_HEADERS + " in a record, were " + record.getHeadersCount());
+        }
+        needsVersion2 |= record.getNoValue();
+        count++;
+        int leastBytes = BatchHeader.BYTES + count * RecordBatch.MIN_RECORD_BYTES;
+        if (leastBytes > maxBatchBytes) {
+            throw new InvalidRequestException(Refusal.of(
+                            Reason.RECORD_TOO_LARGE,
+                            "a batch of " + count + " or more records is above this node's limit of " + maxBatchBytes
+                                    + " bytes; send them in several requests")
+                    .with("limit_bytes", maxBatchBytes)
+                    .with("size_bytes", leastBytes));
+        }
+    }
+
+    private void checkProducer() throws InvalidRequestException {
+        int epoch = Requests.count("producer_epoch", records.getProducerEpoch());
+        long sequence = Requests.number("base_sequence", records.getBaseSequence());
+        long maxSequence = Long.MAX_VALUE - count;
+        if (sequence > maxSequence) {
+            throw new InvalidRequestException("base_sequence", "at most " + maxSequence + ", was " + sequence);
+        }
+        if (records.getProducerId() == 0 && (epoch != 0 || sequence != 0)) {
+            throw new InvalidRequestException(
+                    "producer_id", "an epoch or a sequence needs one, was 0; choose a random number");
+        }
+    }
+
+    private static void add(RecordBatchBuilder batch, PlainRecord record, long nowMillis)
+            throws InvalidRequestException {
+        if (record.getNoValue() && !record.getValue().isEmpty()) {
+            throw new InvalidRequestException("no_value", "the record has a `value`; set only one of them");
+        }
+        List<RecordHeader> headers = new ArrayList<>(record.getHeadersCount());
+        for (PlainHeader header : record.getHeadersList()) {
+            headers.add(new RecordHeader(header.getName(), header.getValue().toByteArray()));
+        }
+        batch.append(
+                record.hasTimestampMs() ? Requests.number("timestamp_ms", record.getTimestampMs()) : nowMillis,
+                record.hasKey() ? record.getKey().toByteArray() : null,
+                record.getNoValue() ? null : record.getValue().toByteArray(),
+                headers);
+    }
+}

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc.log;
+
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.protocol.rpc.Requests;
+import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
+import io.quorate.v1.Consistency;
+import io.quorate.v1.ReadRequest;
+
+/** Checks the fields of a read, and converts them for the node. */
+final class ReadRequests {
+    private ReadRequests() {}
+
+    static ReadConsistency consistency(Consistency consistency) throws InvalidRequestException {
+        return switch (consistency) {
+            case CONSISTENCY_UNSPECIFIED, CONSISTENCY_LEADER -> ReadConsistency.LEADER;
+            case CONSISTENCY_LINEARIZABLE_ANY_REPLICA -> ReadConsistency.LINEARIZABLE_ANY_REPLICA;
+            case CONSISTENCY_LOCAL -> ReadConsistency.LOCAL;
+            case UNRECOGNIZED ->
+                throw new InvalidRequestException(
+                        "consistency",
+                        "this server knows CONSISTENCY_LEADER, CONSISTENCY_LINEARIZABLE_ANY_REPLICA and CONSISTENCY_LOCAL");
+        };
+    }
+
+    private static ReadSpec.From startOf(ReadRequest request) throws InvalidRequestException {
+        return switch (request.getFromCase()) {
+            case OFFSET -> new ReadSpec.From.Offset(Requests.number("offset", request.getOffset()));
+            case LATEST -> requireTrue("latest", request.getLatest(), new ReadSpec.From.Latest());
+            case EARLIEST -> requireTrue("earliest", request.getEarliest(), new ReadSpec.From.Earliest());
+            case FROM_NOT_SET -> new ReadSpec.From.Earliest();
+        };
+    }
+
+    private static ReadSpec.From requireTrue(String field, boolean value, ReadSpec.From from)
+            throws InvalidRequestException {
+        if (!value) {
+            throw new InvalidRequestException(field, "must be true or absent, was false");
+        }
+        return from;
+    }
+
+    static ReadSpec specOf(ReadRequest request) throws InvalidRequestException {
+        return new ReadSpec(
+                startOf(request),
+                Requests.optional(request.hasUntilOffset(), "until_offset", request.getUntilOffset()),
+                Requests.number("max_records", request.getMaxRecords()),
+                request.getFollow(),
+                consistency(request.getConsistency()));
+    }
+}

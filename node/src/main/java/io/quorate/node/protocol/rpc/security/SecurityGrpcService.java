@@ -1,0 +1,408 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc.security;
+
+import static io.quorate.node.cluster.security.AccessMessages.toProto;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.hash.Hashing;
+import com.google.protobuf.Message;
+import io.grpc.stub.StreamObserver;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.cluster.security.AccessMessages;
+import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.cluster.security.Decision;
+import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.cluster.security.Quota;
+import io.quorate.node.cluster.security.Resource;
+import io.quorate.node.cluster.security.Scram;
+import io.quorate.node.cluster.security.Security;
+import io.quorate.node.cluster.security.Token;
+import io.quorate.node.cluster.security.User;
+import io.quorate.node.door.login.Login;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.protocol.rpc.Answers;
+import io.quorate.node.protocol.rpc.ErrorMapping;
+import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
+import io.quorate.v1.AddAclsRequest;
+import io.quorate.v1.AddAclsResponse;
+import io.quorate.v1.AlterUserRequest;
+import io.quorate.v1.AlterUserResponse;
+import io.quorate.v1.CheckAccessRequest;
+import io.quorate.v1.CheckAccessResponse;
+import io.quorate.v1.CreateTokenRequest;
+import io.quorate.v1.CreateTokenResponse;
+import io.quorate.v1.CreateUserRequest;
+import io.quorate.v1.CreateUserResponse;
+import io.quorate.v1.DeleteUserRequest;
+import io.quorate.v1.DeleteUserResponse;
+import io.quorate.v1.ListAclsRequest;
+import io.quorate.v1.ListAclsResponse;
+import io.quorate.v1.ListQuotasRequest;
+import io.quorate.v1.ListQuotasResponse;
+import io.quorate.v1.ListTokensRequest;
+import io.quorate.v1.ListTokensResponse;
+import io.quorate.v1.ListUsersRequest;
+import io.quorate.v1.ListUsersResponse;
+import io.quorate.v1.RemoveAclsRequest;
+import io.quorate.v1.RemoveAclsResponse;
+import io.quorate.v1.RevokeTokenRequest;
+import io.quorate.v1.RevokeTokenResponse;
+import io.quorate.v1.SecurityServiceGrpc;
+import io.quorate.v1.SetPasswordRequest;
+import io.quorate.v1.SetPasswordResponse;
+import io.quorate.v1.SetQuotaRequest;
+import io.quorate.v1.SetQuotaResponse;
+import io.quorate.v1.SetSecurityModeRequest;
+import io.quorate.v1.SetSecurityModeResponse;
+import io.quorate.v1.WhoAmIRequest;
+import io.quorate.v1.WhoAmIResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/**
+ * Implements {@code quorate.v1.SecurityService} with a node's {@link Security}. An interceptor has checked the caller's
+ * rights, and audits the outcome. Event loop only.
+ */
+public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServiceImplBase {
+    private static final int KEY_DIGITS = 32;
+
+    private interface Handling {
+        void run() throws InvalidRequestException;
+    }
+
+    private final Supplier<Security> security;
+    private final Supplier<Optional<Login>> login;
+    private final Duration maxTokenLifetime;
+    private final PasswordHashing hashing;
+    private final Consumer<byte[]> random;
+
+    /**
+     * @param security is called only after a call has passed the gate, so the node is running
+     * @param login supplies the login of the call that gRPC is delivering
+     * @param worker hashes passwords
+     * @param random fills an array with bytes that nobody can guess; thread-safe
+     */
+    public SecurityGrpcService(
+            Supplier<Security> security,
+            Supplier<Optional<Login>> login,
+            Duration maxTokenLifetime,
+            Executor loop,
+            Executor worker,
+            Consumer<byte[]> random) {
+        this.security = security;
+        this.login = login;
+        this.maxTokenLifetime = maxTokenLifetime;
+        this.hashing = new PasswordHashing(loop, worker, random);
+        this.random = random;
+    }
+
+    @Override
+    public void whoAmI(WhoAmIRequest request, StreamObserver<WhoAmIResponse> client) {
+        String name = caller();
+        answer(client, state -> {
+            WhoAmIResponse.Builder response = WhoAmIResponse.newBuilder().setMode(toProto(state.mode()));
+            state.user(name).ifPresent(user -> response.setUser(toProto(user))
+                    .setQuota(toProto(name, state.quotaOf(name)))
+                    .addAllAcls(toProto(state.rulesOf(name)))
+                    .addAllAcls(toProto(state.rulesOf(User.EVERY))));
+            return response.build();
+        });
+    }
+
+    @Override
+    public void checkAccess(CheckAccessRequest request, StreamObserver<CheckAccessResponse> client) {
+        checked(client, () -> {
+            String user = request.getUser().isEmpty() ? caller() : SecurityArguments.user(request.getUser());
+            Resource resource = SecurityArguments.resource(request.getResourceKind(), request.getName(), false);
+            Operation operation = SecurityArguments.operation(request.getOperation(), resource.kind());
+            SecurityArguments.require(operation != Operation.ALL, "operation", "check one operation at a time");
+            answer(client, state -> {
+                Decision decision = state.decide(user, operation, resource);
+                CheckAccessResponse.Builder response = CheckAccessResponse.newBuilder()
+                        .setUser(user)
+                        .setAllowed(decision.allowed())
+                        .setExplanation(decision.explanation())
+                        .setMode(toProto(state.mode()));
+                decision.rule().ifPresent(rule -> response.setAcl(toProto(rule)));
+                return response.build();
+            });
+        });
+    }
+
+    @Override
+    public void setSecurityMode(SetSecurityModeRequest request, StreamObserver<SetSecurityModeResponse> client) {
+        checked(client, () -> {
+            AccessChange set = new AccessChange.SetMode(SecurityArguments.mode(request), caller());
+            change(
+                    client,
+                    once(request, request.getRequestId()).apply(set),
+                    changed -> SetSecurityModeResponse.getDefaultInstance());
+        });
+    }
+
+    @Override
+    public void createUser(CreateUserRequest request, StreamObserver<CreateUserResponse> client) {
+        checked(client, () -> {
+            String name = SecurityArguments.user(request.getUser());
+            List<String> sans = SecurityArguments.sans("sans", request.getSansList());
+            UnaryOperator<AccessChange> once = once(request, request.getRequestId());
+            Consumer<Optional<Scram>> create = password -> changeUser(
+                    client,
+                    name,
+                    once.apply(new AccessChange.CreateUser(name, request.getAdministrator(), password, sans)),
+                    user -> CreateUserResponse.newBuilder()
+                            .setUser(toProto(user))
+                            .build());
+            if (request.hasPassword()) {
+                hashed(client, request.getPassword(), password -> create.accept(Optional.of(password)));
+            } else {
+                create.accept(Optional.empty());
+            }
+        });
+    }
+
+    @Override
+    public void alterUser(AlterUserRequest request, StreamObserver<AlterUserResponse> client) {
+        checked(client, () -> {
+            AccessChange alter = SecurityArguments.alteration(request);
+            changeUser(
+                    client,
+                    request.getUser(),
+                    once(request, request.getRequestId()).apply(alter),
+                    user -> AlterUserResponse.newBuilder()
+                            .setUser(toProto(user))
+                            .build());
+        });
+    }
+
+    @Override
+    public void setPassword(SetPasswordRequest request, StreamObserver<SetPasswordResponse> client) {
+        checked(client, () -> {
+            String name = SecurityArguments.userOr(caller(), request.getUser());
+            UnaryOperator<AccessChange> once = once(request, request.getRequestId());
+            hashed(client, request.getPassword(), password -> {
+                AccessChange set = new AccessChange.SetPassword(name, password, request.getKeepPrevious());
+                changeUser(client, name, once.apply(set), user -> SetPasswordResponse.newBuilder()
+                        .setUser(toProto(user))
+                        .build());
+            });
+        });
+    }
+
+    @Override
+    public void deleteUser(DeleteUserRequest request, StreamObserver<DeleteUserResponse> client) {
+        checked(client, () -> {
+            AccessChange delete = new AccessChange.DeleteUser(SecurityArguments.user(request.getUser()));
+            change(client, once(request, request.getRequestId()).apply(delete), users -> DeleteUserResponse.newBuilder()
+                    .setDeleted(users > 0)
+                    .build());
+        });
+    }
+
+    @Override
+    public void listUsers(ListUsersRequest request, StreamObserver<ListUsersResponse> client) {
+        answer(client, state -> ListUsersResponse.newBuilder()
+                .addAllUsers(state.users().stream().map(AccessMessages::toProto).toList())
+                .build());
+    }
+
+    @Override
+    public void createToken(CreateTokenRequest request, StreamObserver<CreateTokenResponse> client) {
+        checked(client, () -> {
+            Security node = security.get();
+            String chosen = SecurityArguments.tokenText(request.getSecret());
+            boolean repeatable = !chosen.isEmpty() && node.has(Feature.REPEATABLE_ACCESS_CHANGES);
+            String secret = repeatable ? chosen : Token.newText(random);
+            Token token = newToken(request, secret);
+            AccessChange create = new AccessChange.CreateToken(token);
+            node.change(
+                    repeatable ? new AccessChange.Once(keyOf(request), create) : create,
+                    result -> Answers.send(
+                            client, result.flatMap(created -> stored(token)), stored -> CreateTokenResponse.newBuilder()
+                                    .setToken(toProto(stored))
+                                    .setSecret(secret)
+                                    .build()));
+        });
+    }
+
+    /**
+     * A certificate must not outlast itself as a token. A token for another user is that user's login, and does not depend
+     * on how the administrator has logged in.
+     */
+    private Token newToken(CreateTokenRequest request, String secret) throws InvalidRequestException {
+        String user = SecurityArguments.userOr(caller(), request.getUser());
+        Optional<Login> certificate = login.get()
+                .filter(shown ->
+                        shown.kind() == Login.Kind.CERTIFICATE && shown.user().equals(user));
+        long now = security.get().timeMillis();
+        long expires = Math.min(
+                now + SecurityArguments.lifetimeMillis(request.getValidForMs(), maxTokenLifetime),
+                certificate.map(Login::expiresMillis).orElse(Long.MAX_VALUE));
+        Token token = Token.of(secret, user, now, expires, SecurityArguments.description(request));
+        return certificate
+                .filter(shown -> security.get().has(Feature.TOKENS_BOUND_TO_SANS))
+                .map(shown -> token.boundTo(shown.credential()))
+                .orElse(token);
+    }
+
+    /** After a repeated request, the stored token has the times of the first one. */
+    private Result<Token> stored(Token proposed) {
+        return security.get()
+                .state()
+                .token(proposed.id())
+                .filter(token -> token.hash().equals(proposed.hash()))
+                .<Result<Token>>map(Result.Ok::new)
+                .orElseGet(() -> new Result.Refused<>(Refusal.of(
+                        Reason.CHANGE_REFUSED,
+                        "token " + proposed.id() + " was created and has been revoked; create another")));
+    }
+
+    @Override
+    public void revokeToken(RevokeTokenRequest request, StreamObserver<RevokeTokenResponse> client) {
+        checked(client, () -> {
+            AccessChange revoke = new AccessChange.RevokeToken(SecurityArguments.tokenId(request.getId()));
+            change(
+                    client,
+                    once(request, request.getRequestId()).apply(revoke),
+                    tokens -> RevokeTokenResponse.newBuilder()
+                            .setRevoked(tokens > 0)
+                            .build());
+        });
+    }
+
+    @Override
+    public void listTokens(ListTokensRequest request, StreamObserver<ListTokensResponse> client) {
+        checked(client, () -> {
+            String user = request.getUser().isEmpty() ? "" : SecurityArguments.user(request.getUser());
+            long now = security.get().timeMillis();
+            answer(client, state -> ListTokensResponse.newBuilder()
+                    .addAllTokens(state.tokens().stream()
+                            .filter(token -> user.isEmpty() || token.user().equals(user))
+                            .filter(token -> !token.isExpiredAt(now))
+                            .map(AccessMessages::toProto)
+                            .toList())
+                    .build());
+        });
+    }
+
+    @Override
+    public void addAcls(AddAclsRequest request, StreamObserver<AddAclsResponse> client) {
+        checked(client, () -> {
+            AccessChange add = new AccessChange.AddRules(SecurityArguments.rules(request.getAclsList()));
+            change(client, once(request, request.getRequestId()).apply(add), rules -> AddAclsResponse.newBuilder()
+                    .setAdded(rules)
+                    .build());
+        });
+    }
+
+    @Override
+    public void removeAcls(RemoveAclsRequest request, StreamObserver<RemoveAclsResponse> client) {
+        checked(client, () -> {
+            AccessChange remove = new AccessChange.RemoveRules(SecurityArguments.rules(request.getAclsList()));
+            change(client, once(request, request.getRequestId()).apply(remove), rules -> RemoveAclsResponse.newBuilder()
+                    .setRemoved(rules)
+                    .build());
+        });
+    }
+
+    @Override
+    public void listAcls(ListAclsRequest request, StreamObserver<ListAclsResponse> client) {
+        checked(client, () -> {
+            String principal =
+                    request.getPrincipal().isEmpty() ? "" : SecurityArguments.principal(request.getPrincipal());
+            answer(client, state -> ListAclsResponse.newBuilder()
+                    .addAllAcls(toProto(principal.isEmpty() ? state.rules() : state.rulesOf(principal)))
+                    .build());
+        });
+    }
+
+    @Override
+    public void setQuota(SetQuotaRequest request, StreamObserver<SetQuotaResponse> client) {
+        checked(client, () -> {
+            AccessChange.SetQuota set = SecurityArguments.quota(request.getQuota());
+            change(client, once(request, request.getRequestId()).apply(set), changed -> {
+                Quota quota = security.get().state().quotas().getOrDefault(set.principal(), Quota.NONE);
+                return SetQuotaResponse.newBuilder()
+                        .setQuota(toProto(set.principal(), quota))
+                        .build();
+            });
+        });
+    }
+
+    @Override
+    public void listQuotas(ListQuotasRequest request, StreamObserver<ListQuotasResponse> client) {
+        answer(client, state -> {
+            ListQuotasResponse.Builder response = ListQuotasResponse.newBuilder();
+            state.quotas().forEach((principal, quota) -> response.addQuotas(toProto(principal, quota)));
+            return response.build();
+        });
+    }
+
+    /** Empty without a login. */
+    private String caller() {
+        return login.get().map(Login::user).orElse("");
+    }
+
+    /** Returns a wrapper that makes the change of this request take effect only once, if the request has an id. */
+    private UnaryOperator<AccessChange> once(Message request, String id) throws InvalidRequestException {
+        if (SecurityArguments.requestId(id).isEmpty() || !security.get().has(Feature.REPEATABLE_ACCESS_CHANGES)) {
+            return UnaryOperator.identity();
+        }
+        String key = keyOf(request);
+        return change -> new AccessChange.Once(key, change);
+    }
+
+    /** The whole request counts, so that another one with the same id is never taken for done. */
+    private String keyOf(Message request) {
+        return Hashing.sha256()
+                .newHasher()
+                .putString(caller() + " " + request.getDescriptorForType().getName() + " ", UTF_8)
+                .putBytes(request.toByteArray())
+                .hash()
+                .toString()
+                .substring(0, KEY_DIGITS);
+    }
+
+    private static void checked(StreamObserver<?> client, Handling handling) {
+        try {
+            handling.run();
+        } catch (InvalidRequestException invalid) {
+            client.onError(ErrorMapping.toStatus(invalid.refusal()));
+        }
+    }
+
+    /** Answers from a state that has every acknowledged change, if the metadata leader can be reached. */
+    private <P> void answer(StreamObserver<P> client, Function<AccessState, P> response) {
+        Security node = security.get();
+        node.whenCurrent(() -> Answers.send(client, response.apply(node.state())));
+    }
+
+    private void hashed(StreamObserver<?> client, String password, Consumer<Scram> then)
+            throws InvalidRequestException {
+        hashing.hash(
+                SecurityArguments.password(password),
+                result -> result.ifOkOrElse(then, refusal -> client.onError(ErrorMapping.toStatus(refusal))));
+    }
+
+    private <P> void change(StreamObserver<P> client, AccessChange change, Function<Integer, P> response) {
+        security.get().change(change, result -> Answers.send(client, result, response));
+    }
+
+    private <P> void changeUser(
+            StreamObserver<P> client, String name, AccessChange change, Function<User, P> response) {
+        Security node = security.get();
+        node.change(
+                change,
+                result -> Answers.send(
+                        client, result.flatMap(changed -> node.state().findUser(name)), response));
+    }
+}

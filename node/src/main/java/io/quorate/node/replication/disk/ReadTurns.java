@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.disk;
+
+import io.quorate.node.api.ReadSession;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * Limits how many readers of a node read from the disk at once. This limits the memory for chunks that are read but not
+ * yet delivered, whatever the number of readers. Event loop only.
+ */
+public final class ReadTurns {
+    /** One thread reads. The other chunks are on their way to it or back, which takes long on a busy machine. */
+    private static final int MAX_AT_ONCE = 16;
+
+    /** Memory limit for the worst case, in which every reader meets a batch of the largest size. */
+    private static final int MAX_BYTES = 64 << 20;
+
+    private final int atOnce;
+    private final Set<ReadSession> waiting = new LinkedHashSet<>();
+    private int underWay;
+
+    /** @param maxBatchBytes largest record batch of the cluster */
+    public ReadTurns(int maxBatchBytes) {
+        this.atOnce = Math.max(2, Math.min(MAX_BYTES / maxBatchBytes, MAX_AT_ONCE));
+    }
+
+    /** Whether the reader may read now. If not, it is resumed when it may. */
+    public boolean begin(ReadSession reader) {
+        if (underWay == atOnce) {
+            waiting.add(reader);
+            return false;
+        }
+        waiting.remove(reader);
+        underWay++;
+        return true;
+    }
+
+    /** Ends a reader's turn, after it has delivered or dropped its chunk. */
+    public void end() {
+        underWay--;
+        while (underWay < atOnce && !waiting.isEmpty()) {
+            ReadSession next = waiting.iterator().next();
+            waiting.remove(next);
+            next.resume();
+        }
+    }
+
+    public void forget(ReadSession reader) {
+        waiting.remove(reader);
+    }
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.group;
+
+import io.quorate.node.api.GroupApi;
+
+/**
+ * Identifies a Raft group.
+ *
+ * @param groupId 0 for the registry
+ * @param topic empty for the registry
+ * @param partition counts from 0
+ */
+public record GroupName(long groupId, String topic, int partition) {
+    public static final GroupName METADATA = new GroupName(0, "", 0);
+    /** The group with which a starting node warms up. It is on no disk and in no registry. */
+    public static final GroupName WARMUP = new GroupName(Long.MAX_VALUE, "rehearsal", 0);
+
+    /** Whether the group stores consumer groups instead of records. */
+    public boolean isCoordinator() {
+        return topic.equals(GroupApi.TOPIC);
+    }
+
+    /** The name in messages, for example {@code orders/3}. */
+    public String label() {
+        return topic.isEmpty() ? "metadata" : topic + "/" + partition;
+    }
+
+    @Override
+    public String toString() {
+        return label() + " (group " + groupId + ")";
+    }
+}

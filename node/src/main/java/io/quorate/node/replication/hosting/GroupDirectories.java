@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.hosting;
+
+import io.quorate.logstore.DataDirectory;
+import io.quorate.logstore.Finding;
+import io.quorate.logstore.Journal;
+import io.quorate.logstore.LogStore;
+import io.quorate.logstore.LogStoreConfig;
+import io.quorate.logstore.LostStateException;
+import io.quorate.logstore.StorageException;
+import io.quorate.logstore.StoreIdentity;
+import io.quorate.logstore.WriteBuffer;
+import io.quorate.logstore.io.Disk;
+import io.quorate.logstore.io.OpenLogs;
+import io.quorate.node.api.DirectoryAdvice;
+import io.quorate.node.replication.group.GroupLog;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.seam.FileRoom;
+import io.quorate.raft.log.NodeId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Executor;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens and removes the logs of a node's groups. Each directory is named by its group id, so names from clients never
+ * become part of a path. All logs share the buffer of the node's flush thread. Blocks; thread-safe.
+ */
+public final class GroupDirectories {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupDirectories.class);
+    /** This file marks a group's directory while it is being removed. */
+    public static final String REMOVAL_MARK = "removing";
+
+    private static final Pattern GROUP_NAME = Pattern.compile("0|[1-9][0-9]{0,17}");
+
+    /** The registry has small segments, because its log is small and every start reads all kept segments. */
+    private static final int METADATA_SEGMENT_BYTES = 1 << 20;
+
+    /** A coordinator takes a snapshot for each segment, and a start applies the entries after the last one. */
+    private static final int COORDINATOR_SEGMENT_BYTES = 4 << 20;
+
+    private final Disk disk;
+    private final DataDirectory dataDirectory;
+    private final String clusterId;
+    private final NodeId self;
+    private final LogStoreConfig config;
+    private final Executor background;
+    private final Journal journal;
+    private final Tenures tenures;
+    private final OpenLogs openLogs;
+    /** How many replicas the node holds or is opening. */
+    private volatile int replicas;
+
+    /** @throws StorageException if the data directory cannot be read */
+    public GroupDirectories(
+            Disk disk,
+            DataDirectory dataDirectory,
+            String clusterId,
+            NodeId self,
+            LogStoreConfig config,
+            Executor background,
+            Executor settling,
+            FileRoom room) {
+        this.openLogs = new OpenLogs(disk, room.openLogs());
+        this.disk = disk;
+        this.dataDirectory = dataDirectory;
+        this.clusterId = clusterId;
+        this.self = self;
+        this.config = config;
+        this.background = background;
+        this.tenures = new Tenures(self, this, new TenureFile(disk, dataDirectory.root()));
+        WriteBuffer writeBuffer = WriteBuffer.of(disk, dataDirectory.root(), config, WriteBuffer.DEFAULT_BYTES);
+        if (writeBuffer.blockBytes() > 1) {
+            LOG.info("logs in {} are written directly, in blocks of {} bytes", root(), writeBuffer.blockBytes());
+        } else {
+            LOG.info(
+                    "logs in {} are written through the operating system's cache: {}",
+                    root(),
+                    config.directIo() ? "this file system does not support direct writes" : "log.direct_io is off");
+        }
+        try {
+            this.journal = Journal.open(disk, root(), config, settling, writeBuffer);
+        } catch (LostStateException lost) {
+            String path = root().toAbsolutePath().toString();
+            throw lost.advising("a restart does not help: keep the directory, and run `quorate log settle "
+                    + (path.matches("[\\w./-]+") ? path : "'" + path.replace("'", "'\\''") + "'")
+                    + "`, which says what may be lost and how to go on");
+        }
+        journal.findings().stream()
+                .filter(found -> found.severity() == Finding.Severity.DAMAGE)
+                .forEach(found -> LOG.warn(
+                        "{}: a damaged block at position {} was mended; check the disk",
+                        found.file(),
+                        found.position()));
+    }
+
+    /** The journal of all these logs. */
+    public Journal journal() {
+        return journal;
+    }
+
+    /** Closes the files of the logs that were not used since the last call. */
+    void closeUnusedFiles() {
+        openLogs.closeUnused();
+    }
+
+    /** Whether any partition has open files. Does not block. */
+    boolean hasOpenFiles() {
+        return openLogs.count() > 0;
+    }
+
+    private Path root() {
+        return dataDirectory.root();
+    }
+
+    /**
+     * Opens or creates a group's log. It first finishes a removal that a crash interrupted. The log may be damaged; see
+     * {@link LogStore#damage}.
+     *
+     * @throws LostStateException if the other replicas cannot repair the log; the message says what to do
+     * @throws StorageException if the disk fails
+     */
+    public LogStore open(long groupId) {
+        return open(groupId, groupId == GroupName.METADATA.groupId() ? withSegmentsOf(METADATA_SEGMENT_BYTES) : config);
+    }
+
+    private LogStore open(long groupId, LogStoreConfig limits) {
+        if (isBeingRemoved(disk, dataDirectory, groupId)) {
+            remove(groupId);
+        }
+        try {
+            // The registry keeps its files, so that it works while connections use up all handles.
+            return journal.openLog(
+                    groupId == GroupName.METADATA.groupId() ? disk : openLogs.diskOfLog(),
+                    new StoreIdentity(clusterId, self.value(), groupId),
+                    limits,
+                    background);
+        } catch (LostStateException lost) {
+            throw withAdvice(lost, self);
+        }
+    }
+
+    static LostStateException withAdvice(LostStateException lost, NodeId self) {
+        return lost.advising("a restart does not help: "
+                + DirectoryAdvice.withOrWithoutPeers(self.value(), DirectoryAdvice.ITS_DIRECTORY));
+    }
+
+    /**
+     * Writes the file of each log of tenure 0 that has none. A node that is about to become a new member can then tell its
+     * old logs, however damaged, from those of the new member.
+     */
+    public static void recordFirstTenures(Disk disk, DataDirectory directory, Collection<Long> groupIds) {
+        TenureFile files = new TenureFile(disk, directory.root());
+        groupIds.forEach(files::putFirstIfAbsent);
+    }
+
+    void setReplicaCount(int count) {
+        replicas = count;
+    }
+
+    private LogStoreConfig withSegmentsOf(int maxBytes) {
+        int segmentBytes = Math.min(config.segmentBytes(), maxBytes);
+        return new LogStoreConfig(
+                segmentBytes,
+                Math.min(config.zeroAheadBytes(), segmentBytes / 4),
+                config.indexIntervalBytes(),
+                config.directIo());
+    }
+
+    /**
+     * Like {@link #open}, and also reads the snapshot and memberships from which the replica starts.
+     *
+     * @throws StorageException also if the log does not continue from the newest good snapshot
+     */
+    public GroupLog openGroup(long groupId) {
+        return read(open(groupId));
+    }
+
+    private static GroupLog read(LogStore store) {
+        try {
+            return GroupLog.of(store);
+        } catch (StorageException unusable) {
+            store.close();
+            throw unusable;
+        }
+    }
+
+    /** Like {@link #openGroup}, for a partition. */
+    GroupLog openPartition(GroupName name) {
+        return read(open(
+                name.groupId(),
+                name.isCoordinator() ? withSegmentsOf(COORDINATOR_SEGMENT_BYTES) : config.asOneOf(replicas)));
+    }
+
+    /** The tenures that decide whether a partition's log is opened, removed or set aside. */
+    Tenures tenures() {
+        return tenures;
+    }
+
+    /** Whether the group has files or a part of the journal, and their removal has not begun. */
+    boolean hasLog(long groupId) {
+        return (journal.knows(groupId) || exists(disk, dataDirectory, groupId))
+                && !isBeingRemoved(disk, dataDirectory, groupId);
+    }
+
+    /**
+     * Whether the group has a directory.
+     *
+     * @throws StorageException if the disk fails
+     */
+    public static boolean exists(Disk disk, DataDirectory dataDirectory, long groupId) {
+        Path directory = dataDirectory.groupDirectory(groupId);
+        try {
+            return disk.exists(directory);
+        } catch (IOException e) {
+            throw StorageException.of(directory, "cannot check whether it exists", e);
+        }
+    }
+
+    /**
+     * The groups that have a directory or are in the journal, in order.
+     *
+     * @throws StorageException if the disk fails
+     */
+    public List<Long> groups() {
+        Set<Long> groups = new TreeSet<>(journal.groups());
+        groups.addAll(groupsWithDirectory(disk, dataDirectory));
+        return List.copyOf(groups);
+    }
+
+    /** Like {@link #groups}, without the logs that only the journal has. */
+    public static List<Long> groupsWithDirectory(Disk disk, DataDirectory dataDirectory) {
+        Path all = Objects.requireNonNull(dataDirectory.groupDirectory(0).getParent());
+        try {
+            Set<Long> groups = new TreeSet<>();
+            for (String name : disk.list(all)) {
+                if (GROUP_NAME.matcher(name).matches()) {
+                    groups.add(Long.parseLong(name));
+                }
+            }
+            return List.copyOf(groups);
+        } catch (IOException e) {
+            throw StorageException.of(all, "cannot be listed", e);
+        }
+    }
+
+    /** Whether the group's directory has the {@link #REMOVAL_MARK}. */
+    public static boolean isBeingRemoved(Disk disk, DataDirectory dataDirectory, long groupId) {
+        Path mark = dataDirectory.groupDirectory(groupId).resolve(REMOVAL_MARK);
+        try {
+            return disk.exists(mark);
+        } catch (IOException e) {
+            throw StorageException.of(mark, "cannot check whether it exists", e);
+        }
+    }
+
+    /**
+     * Removes the group's log from the journal, and its directory if it has one.
+     *
+     * <p>{@link #REMOVAL_MARK} is created first and deleted last, both durably. So a half-removed log is not mistaken
+     * for a damaged one after a crash. Such a log may be opened again, because a restarted node replays the registry
+     * from its newest snapshot, and wants the group until it reaches the deletion.
+     *
+     * @throws StorageException if the disk fails; the next attempt removes the rest
+     */
+    public void remove(long groupId) {
+        Path directory = dataDirectory.groupDirectory(groupId);
+        try {
+            if (!disk.exists(directory)) {
+                journal.forget(groupId);
+                return;
+            }
+            Path mark = directory.resolve(REMOVAL_MARK);
+            if (!disk.exists(mark)) {
+                disk.create(mark).close();
+            }
+            disk.forceDirectory(directory);
+            // Only after the mark: without the journal, the files lack votes and entries.
+            journal.forget(groupId);
+            for (String file : disk.list(directory)) {
+                if (!file.equals(REMOVAL_MARK)) {
+                    disk.delete(directory.resolve(file));
+                }
+            }
+            disk.forceDirectory(directory);
+            disk.delete(mark);
+            // Without this force, the mark and its directory could come back after a power failure.
+            disk.forceDirectory(directory);
+            disk.delete(directory);
+            disk.forceDirectory(Objects.requireNonNull(directory.getParent()));
+        } catch (IOException e) {
+            throw StorageException.of(directory, "cannot remove the log of a deleted partition", e);
+        }
+    }
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.hosting;
+
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.replication.group.GroupLog;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.partition.Retention;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.raft.RaftCore;
+import io.quorate.raft.log.NodeId;
+import io.quorate.raft.message.Message;
+import java.util.function.Function;
+
+/** A replica as {@link LocalReplicas} drives it, whether its log holds records or the state of consumer groups. */
+public interface HostedReplica {
+    /** Starts a replica from its log. */
+    interface Starter {
+        /** @param cores creates a core from the recovered log */
+        HostedReplica start(GroupName name, GroupLog log, Function<GroupLog, RaftCore> cores);
+    }
+
+    Replica replica();
+
+    /** Takes over the settings of the replica's topic. */
+    default void configure(int maxBatchBytes, Retention retention) {}
+
+    /** Handles a peer's message. Returns false if it was dropped as damaged. */
+    boolean step(NodeId from, Message message);
+
+    /** Called at intervals, to delete the data that is not needed any more. */
+    void housekeep();
+
+    ClusterView.GroupView view();
+
+    /** Refuses all requests under way and stops the replica. {@code onClosed} runs when the log is closed. */
+    void stop(Refusal toReaders, Runnable onClosed);
+}

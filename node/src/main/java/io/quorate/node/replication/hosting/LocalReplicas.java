@@ -1,0 +1,576 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.hosting;
+
+import io.quorate.logstore.LogStore;
+import io.quorate.logstore.StorageException;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.replication.group.GroupLog;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.node.replication.partition.PartitionRefusals;
+import io.quorate.node.replication.partition.PartitionReplica;
+import io.quorate.node.replication.partition.Retention;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.InvariantViolation;
+import io.quorate.raft.Membership;
+import io.quorate.raft.Prng;
+import io.quorate.raft.RaftCore;
+import io.quorate.raft.log.NodeId;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens, configures and removes the partition replicas of this node, as the registry wants them. {@link HostingState}
+ * shows their states. Event loop only.
+ */
+public final class LocalReplicas {
+    /** Pause before a failed removal of a log is tried again. */
+    static final long TENURE_RETRY_NANOS = 5_000_000_000L;
+
+    /** How many replicas get their housekeeping in one turn. */
+    private static final int HOUSEKEEPING_SLICE = 256;
+
+    private static final long SLICE_PAUSE_NANOS = 1_000_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
+
+    /**
+     * A replica that the registry wants on this node.
+     *
+     * @param member this node's {@link MemberId} in the group
+     * @param founders the group's members before the first change
+     * @param target the members that the group should have. Its version is the placement's, so a leader with an older
+     *     registry cannot undo a settled change on which other nodes have acted
+     * @param placement version of the placement that wants these members
+     * @param preferred node of the preferred leader
+     * @param maxBatchBytes size limit of a batch
+     * @param retention how much of the log is kept
+     */
+    public record Wanted(
+            GroupName name,
+            NodeId member,
+            Membership founders,
+            Membership target,
+            int placement,
+            NodeId preferred,
+            int maxBatchBytes,
+            Retention retention) {}
+
+    private final ReplicaContext context;
+    private final GroupDirectories directories;
+    private final Executor filesExecutor;
+    private final DirectoryQueues queues;
+    private final Prng prng;
+    private final HostedReplica.Starter coordinators;
+    /** By group id. */
+    private final Map<Long, ReplicaSlot> slots = new LinkedHashMap<>();
+
+    private final OpenReplicas openReplicas = new OpenReplicas();
+    private final UnclaimedLogs unclaimed;
+
+    /** The replicas that the current round of housekeeping has not reached yet. */
+    private final ArrayDeque<ReplicaSlot> awaitingHousekeeping = new ArrayDeque<>();
+    /** How many logs are being opened or closed. A stop waits for them. */
+    private int openingOrClosing;
+
+    private boolean stopped;
+    private boolean recycling = true;
+    private Runnable onStopped = () -> {};
+
+    /** @param coordinators starts the replicas of the internal topic */
+    public LocalReplicas(
+            ReplicaContext context,
+            GroupDirectories directories,
+            Executor filesExecutor,
+            Prng prng,
+            HostedReplica.Starter coordinators) {
+        this.coordinators = coordinators;
+
+        this.context = context;
+        this.directories = directories;
+        this.filesExecutor = filesExecutor;
+        this.queues = new DirectoryQueues(filesExecutor);
+        this.prng = prng;
+        this.unclaimed = new UnclaimedLogs(
+                context.self(),
+                context.loop(),
+                queues,
+                directories,
+                groupId -> !stopped && !slots.containsKey(groupId));
+        directories.tenures().onSetAside((groupId, why) -> context.loop()
+                .execute(() -> context.observer().onSetAside(groupId, why)));
+    }
+
+    /** Opens the replica, or updates its settings if it exists. A different tenure first ends the current one. */
+    public void want(Wanted wanted) {
+        ReplicaSlot slot = slots.get(wanted.name().groupId());
+        if (slot == null) {
+            if (!stopped) {
+                begin(wanted);
+            }
+        } else if (slot.hasEnded()) {
+            slot.next = Optional.of(wanted);
+        } else if (slot.wanted.member().equals(wanted.member())) {
+            slot.wanted = wanted;
+            slot.replica().ifPresent(replica -> replica.configure(wanted.maxBatchBytes(), wanted.retention()));
+        } else {
+            slot.next = Optional.of(wanted);
+            end(slot, PartitionRefusals.replicaLeft(wanted.name()));
+        }
+    }
+
+    private void begin(Wanted wanted) {
+        ReplicaSlot opening = new ReplicaSlot(wanted);
+        unclaimed.forget(wanted.name().groupId());
+        slots.put(wanted.name().groupId(), opening);
+        directories.setReplicaCount(slots.size());
+        open(opening);
+    }
+
+    /** Removes this node's replica. The group has committed that this node is not a member as of this placement. */
+    public void leave(long groupId, int placement) {
+        ReplicaSlot slot = slots.get(groupId);
+        if (slot == null) {
+            // The registry may have added and removed the replica while this node was away. Its log then has no slot.
+            unclaimed.leave(groupId, placement);
+            return;
+        }
+        slot.next = Optional.empty();
+        slot.leftAsOf = Math.max(slot.leftAsOf, placement);
+        if (!slot.hasEnded() && MemberId.tenure(slot.wanted.member()) <= placement) {
+            LOG.info("{}: {} holds no replica of it any more", slot.wanted.name(), context.self());
+            end(slot, PartitionRefusals.replicaLeft(slot.wanted.name()));
+        }
+    }
+
+    /** Closes the log. {@link #onClosed} decides what happens to it then. */
+    private void end(ReplicaSlot slot, Refusal toReaders) {
+        if (slot.state instanceof HostingState.Opening) {
+            slot.state = new HostingState.Abandoned();
+            return;
+        }
+        Optional<HostedReplica> replica = slot.replica();
+        openReplicas.remove(slot.wanted.name().groupId());
+        slot.state = new HostingState.Ending(slot.failure());
+        if (replica.isPresent()) {
+            close(slot, replica.get(), toReaders);
+        } else {
+            openingOrClosing++;
+            onClosed(slot);
+        }
+    }
+
+    private void open(ReplicaSlot slot) {
+        Wanted wanted = slot.wanted;
+        slot.state = new HostingState.Opening(slot.failure());
+        openingOrClosing++;
+        context.loop()
+                .offload(
+                        queues.of(slot.wanted.name().groupId()),
+                        () -> directories
+                                .tenures()
+                                .open(wanted.name(), MemberId.tenure(wanted.member()), wanted.founders()),
+                        log -> log.ifPresentOrElse(found -> onOpened(slot, found), () -> onOver(slot)),
+                        fault -> onUnusable(slot, fault));
+    }
+
+    private void onOver(ReplicaSlot slot) {
+        openingOrClosing--;
+        if (slot.hasEnded()) {
+            slot.state = new HostingState.Ending("");
+            openingOrClosing++;
+            onClosed(slot);
+        } else {
+            slot.state = new HostingState.Over();
+        }
+        stoppedIfNothingIsOpen();
+    }
+
+    private void onOpened(ReplicaSlot slot, GroupLog log) {
+        LogStore store = log.store();
+        store.setRecycling(recycling);
+        openingOrClosing--;
+        if (slot.hasEnded()) {
+            slot.state = new HostingState.Ending("");
+        }
+        if (stopped || slot.hasEnded()) {
+            closeUnused(store, () -> onClosed(slot));
+            return;
+        }
+        HostedReplica partition;
+        try {
+            partition = begin(slot, log);
+        } catch (RuntimeException | InvariantViolation refused) {
+            // This release cannot read the log. That affects only this group.
+            closeUnused(store, () -> onUnusable(slot, refused));
+            return;
+        }
+        Wanted wanted = slot.wanted;
+        slot.state = new HostingState.Open(partition);
+        openReplicas.put(wanted.name().groupId(), partition);
+        RaftCore core = partition.replica().core();
+        partition.replica().run(() -> FirstCampaign.schedule(context, wanted, core, slots.size()));
+        LOG.debug("{}: opened on {}, last index {}", wanted.name(), context.self(), core.lastIndex());
+    }
+
+    /** @throws UnreadableLogException if this release cannot read the log */
+    private HostedReplica begin(ReplicaSlot slot, GroupLog log) {
+        Function<GroupLog, RaftCore> cores = recovered -> new RaftCore(
+                context.raft(),
+                slot.wanted.member(),
+                recovered.membershipHistory(slot.wanted.founders()),
+                recovered.store().recovered(),
+                prng.split());
+        GroupName name = slot.wanted.name();
+        return name.isCoordinator()
+                ? coordinators.start(name, log, cores)
+                : new HostedPartition(new PartitionReplica(
+                        context, name, log, cores, slot.wanted.maxBatchBytes(), slot.wanted.retention()));
+    }
+
+    /** Closes a log for which no replica was started. */
+    private void closeUnused(LogStore store, Runnable then) {
+        openingOrClosing++;
+        context.loop()
+                .offload(
+                        filesExecutor,
+                        () -> {
+                            store.close();
+                            return store;
+                        },
+                        closed -> then.run(),
+                        fault -> then.run());
+    }
+
+    private void onUnusable(ReplicaSlot slot, Throwable fault) {
+        openingOrClosing--;
+        LOG.error(
+                "{} on {}: the log cannot be opened, the replica serves nothing: {}",
+                slot.wanted.name(),
+                context.self(),
+                fault.getMessage());
+        slot.onUnusable(fault);
+        context.observer().onFailed(slot.wanted.name().groupId(), fault);
+        if (slot.hasEnded()) {
+            openingOrClosing++;
+            onClosed(slot);
+        }
+        stoppedIfNothingIsOpen();
+    }
+
+    /** Sets whether logs may keep spare files to write faster. If not, these files are deleted in the background. */
+    public void setRecycling(boolean allowed) {
+        recycling = allowed;
+        for (ReplicaSlot slot : slots.values()) {
+            slot.replica().ifPresent(partition -> partition.replica().store().setRecycling(allowed));
+        }
+    }
+
+    /** Stops the replica of a deleted partition, if this node holds one, and removes its log. */
+    public void delete(long groupId) {
+        ReplicaSlot slot = slots.get(groupId);
+        unclaimed.forget(groupId);
+        if (slot == null) {
+            unclaimed.delete(groupId);
+            return;
+        }
+        slot.deleted = true;
+        slot.next = Optional.empty();
+        if (!slot.hasEnded()) {
+            LOG.info("{}: deleted on {}", slot.wanted.name(), context.self());
+            end(slot, PartitionRefusals.unknownTopic(slot.wanted.name().topic()));
+        }
+    }
+
+    private void close(ReplicaSlot slot, HostedReplica replica, Refusal toReaders) {
+        openingOrClosing++;
+        replica.stop(toReaders, () -> onClosed(slot));
+    }
+
+    private void onClosed(ReplicaSlot slot) {
+        openingOrClosing--;
+        if (slot.deleted) {
+            // A group id is never reused, so the end of the tenure need not be recorded. That would take disk space.
+            onTenureEnded(slot);
+        } else if (slot.hasEnded()) {
+            endTenure(slot);
+        }
+        stoppedIfNothingIsOpen();
+    }
+
+    private void endTenure(ReplicaSlot slot) {
+        long groupId = slot.wanted.name().groupId();
+        int asOf = slot.leftAsOf;
+        context.loop()
+                .offload(
+                        queues.of(groupId),
+                        () -> directories.tenures().end(groupId, asOf),
+                        gone -> onTenureEnded(slot, asOf, gone),
+                        fault -> onTenureNotEnded(slot, fault));
+    }
+
+    /** Retries later: recording the end of a tenure needs disk space. The log is kept until then. */
+    private void onTenureNotEnded(ReplicaSlot slot, StorageException fault) {
+        if (stopped || slot.deleted) {
+            onTenureEnded(slot);
+            return;
+        }
+        LOG.warn(
+                "{} on {}: cannot remove the log, will try again: {}",
+                slot.wanted.name(),
+                context.self(),
+                fault.getMessage());
+        context.loop().schedule(TENURE_RETRY_NANOS, () -> endTenure(slot));
+    }
+
+    /** @param gone false if the log on disk belongs to a later tenure, which the registry has not reached yet */
+    private void onTenureEnded(ReplicaSlot slot, int asOf, boolean gone) {
+        long groupId = slot.wanted.name().groupId();
+        if (slot.leftAsOf > asOf && !stopped && !slot.deleted) {
+            endTenure(slot);
+            return;
+        }
+        LOG.debug("group {}: {} is not a member as of placement {}", groupId, context.self(), asOf);
+        if (!gone && !slot.deleted) {
+            unclaimed.add(groupId);
+        }
+        onTenureEnded(slot);
+    }
+
+    private void onTenureEnded(ReplicaSlot slot) {
+        slots.remove(slot.wanted.name().groupId(), slot);
+        if (slot.deleted) {
+            unclaimed.delete(slot.wanted.name().groupId());
+        } else if (!stopped) {
+            slot.next.ifPresent(this::begin);
+        }
+    }
+
+    /**
+     * Removes the logs of groups that were deleted, or that this node left, while it was down. Other logs without a
+     * replica are kept until the registry decides about them.
+     *
+     * @param deletedAmong returns the deleted ones among the given groups
+     * @param leftAt the placement as of which this node is not a member of an existing group; empty if it is a member
+     */
+    public void removeLeftovers(UnaryOperator<List<Long>> deletedAmong, LongFunction<OptionalInt> leftAt) {
+        context.loop()
+                .offload(
+                        filesExecutor,
+                        directories::groups,
+                        groups -> {
+                            if (!stopped) {
+                                groups.stream()
+                                        .filter(groupId ->
+                                                groupId != GroupName.METADATA.groupId() && !slots.containsKey(groupId))
+                                        .forEach(unclaimed::add);
+                                deletedAmong.apply(groups).forEach(this::delete);
+                                unclaimed.groups().forEach(groupId -> leftAt.apply(groupId)
+                                        .ifPresent(placement -> leave(groupId, placement)));
+                            }
+                        },
+                        fault -> LOG.warn(
+                                "{}: cannot look for the logs of deleted partitions, will try again at the next"
+                                        + " start: {}",
+                                context.self(),
+                                fault.getMessage()));
+    }
+
+    /**
+     * Moves each group that this node leads one step towards its target membership.
+     *
+     * @param settled called for each group that has committed its target membership
+     */
+    public void driveMembers(SettledListener settled) {
+        slots.values().forEach(slot -> drive(slot, settled));
+    }
+
+    private void drive(ReplicaSlot slot, SettledListener settled) {
+        Optional<Replica> leading = slot.replica().map(HostedReplica::replica).filter(Replica::isReadyLeader);
+        if (leading.isEmpty() || slot.wanted.placement() == 0) {
+            return;
+        }
+        if (leading.get().hasSettledOn(slot.wanted.target())) {
+            settled.onSettled(slot.wanted.name().groupId(), slot.wanted.placement());
+        } else {
+            leading.get().changeMembership(slot.wanted.target());
+        }
+    }
+
+    /**
+     * Like {@link #driveMembers}, for one group that has only gained replicas below feature level 2. The registry
+     * takes such a placement for settled from the start.
+     */
+    public void driveGrowth(long groupId) {
+        ReplicaSlot slot = slots.get(groupId);
+        if (slot != null) {
+            drive(slot, (settled, placement) -> {});
+        }
+    }
+
+    /** Learns that a group led by this node has committed the members of a placement. */
+    public interface SettledListener {
+        void onSettled(long groupId, int placement);
+    }
+
+    /** Stops all replicas. {@code onStopped} runs when all logs are closed. */
+    public void stop(Runnable onStopped) {
+        stopped = true;
+        this.onStopped = onStopped;
+        openingOrClosing++;
+        for (ReplicaSlot slot : slots.values()) {
+            slot.replica().ifPresent(replica -> close(slot, replica, PartitionRefusals.shuttingDown()));
+        }
+        openingOrClosing--;
+        stoppedIfNothingIsOpen();
+    }
+
+    private void stoppedIfNothingIsOpen() {
+        if (stopped && openingOrClosing == 0) {
+            onStopped.run();
+        }
+    }
+
+    /** The open replicas with their preferred leaders. */
+    public List<LeaderBalancer.Member> members() {
+        List<LeaderBalancer.Member> members = new ArrayList<>(slots.size());
+        for (ReplicaSlot slot : slots.values()) {
+            slot.replica()
+                    .ifPresent(partition -> members.add(
+                            new LeaderBalancer.Member(partition.replica(), Optional.of(slot.wanted.preferred()))));
+        }
+        return members;
+    }
+
+    /**
+     * Call at intervals. Closes unused files, saves waiting snapshots, applies retention, and retries logs that could
+     * not be opened.
+     */
+    public void housekeep() {
+        if (directories.hasOpenFiles()) {
+            filesExecutor.execute(directories::closeUnusedFiles);
+        }
+        if (awaitingHousekeeping.isEmpty()) {
+            awaitingHousekeeping.addAll(slots.values());
+            housekeepSlice();
+        }
+    }
+
+    private void housekeepSlice() {
+        if (stopped) {
+            return;
+        }
+        for (int left = Math.min(HOUSEKEEPING_SLICE, awaitingHousekeeping.size()); left > 0; left--) {
+            ReplicaSlot slot = awaitingHousekeeping.remove();
+            slot.replica().ifPresent(HostedReplica::housekeep);
+            if (slot.countDownToRetry()) {
+                open(slot);
+            }
+        }
+        if (!awaitingHousekeeping.isEmpty()) {
+            context.loop().schedule(SLICE_PAUSE_NANOS, this::housekeepSlice);
+        }
+    }
+
+    public void disconnected(NodeId peer) {
+        for (ReplicaSlot slot : slots.values()) {
+            slot.replica().ifPresent(hosted -> hosted.replica().disconnected(peer));
+        }
+    }
+
+    /** Counts the replicas, including those that are not open yet. */
+    public int count() {
+        return slots.size();
+    }
+
+    /** The replica of a partition; empty unless it is open. */
+    public Optional<Replica> replica(long groupId) {
+        return hosted(groupId).map(HostedReplica::replica);
+    }
+
+    /** Empty unless the replica is open. */
+    public Optional<HostedReplica> hosted(long groupId) {
+        return Optional.ofNullable(slots.get(groupId)).flatMap(ReplicaSlot::replica);
+    }
+
+    /** Delivers a repair message. Returns false if the replica is not open. */
+    public boolean stepRepair(long groupId, NodeId from, PeerMessage.Repair message) {
+        Optional<Replica> replica = replica(groupId);
+        replica.ifPresent(found -> found.stepRepair(from, message));
+        return replica.isPresent();
+    }
+
+    /** Delivers a Raft message. Returns false if its member is not open on this node, or the message is damaged. */
+    public boolean step(NodeId from, PeerMessage.ForGroup message) {
+        HostedReplica hosted = openReplicas.find(message.groupId());
+        if (hosted == null) {
+            hosted = hosted(message.groupId()).orElse(null);
+        }
+        boolean isTaken = hosted != null
+                && hosted.replica().isMeant(message)
+                && hosted.step(MemberId.of(from, message.fromStay()), message.message());
+        context.turns().drainIfMany();
+        return isTaken;
+    }
+
+    /** Like {@link #findHosted}, for a partition with records. */
+    public Result<PartitionReplica> find(GroupName name) {
+        return findHosted(name).map(hosted -> ((HostedPartition) hosted).partition());
+    }
+
+    /** Finds a replica that the registry places on this node. Refuses with the reason if it is not open. */
+    public Result<HostedReplica> findHosted(GroupName name) {
+        if (stopped) {
+            return new Result.Refused<>(PartitionRefusals.shuttingDown());
+        }
+        ReplicaSlot slot = slots.get(name.groupId());
+        if (slot == null || slot.replica().isEmpty() && slot.failure().isEmpty()) {
+            return new Result.Refused<>(PartitionRefusals.opening(name));
+        }
+        return slot.replica().isPresent()
+                ? new Result.Ok<>(slot.replica().get())
+                : new Result.Refused<>(PartitionRefusals.replicaFailed(name, slot.failure()));
+    }
+
+    /** Visits the running replicas. */
+    public void forEachRunning(Consumer<Replica> action) {
+        for (ReplicaSlot slot : slots.values()) {
+            slot.replica()
+                    .map(HostedReplica::replica)
+                    .filter(Replica::isRunning)
+                    .ifPresent(action);
+        }
+    }
+
+    /** Describes the replicas in order of group id, including those that could not be opened. */
+    public List<ClusterView.GroupView> views() {
+        List<ClusterView.GroupView> views = new ArrayList<>();
+        for (ReplicaSlot slot : slots.values()) {
+            if (slot.replica().isPresent()) {
+                views.add(slot.replica().get().view());
+            } else if (!slot.failure().isEmpty()) {
+                views.add(slot.failedView());
+            }
+        }
+        views.sort(Comparator.comparingLong(ClusterView.GroupView::groupId));
+        return views;
+    }
+}

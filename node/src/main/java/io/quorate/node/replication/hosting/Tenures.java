@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.hosting;
+
+import io.quorate.logstore.CorruptLogException;
+import io.quorate.logstore.LogStore;
+import io.quorate.logstore.ShortageException;
+import io.quorate.logstore.StorageException;
+import io.quorate.node.replication.group.GroupLog;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.hosting.TenureFile.Tenure;
+import io.quorate.raft.Membership;
+import io.quorate.raft.log.NodeId;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides what happens to a partition's log when a tenure of this node starts or ends.
+ *
+ * <p>A log is never removed because its {@link TenureFile} is missing. That usually means tenure 0, but the file may
+ * also be lost. So the log itself is asked ({@link LoggedTenure}). If it is too damaged to tell, the replica
+ * fails: an empty log in its place might be that of a member which has voted.
+ *
+ * <p>Blocks; one call at a time for each group. After a failure, a call can be repeated.
+ */
+final class Tenures {
+    private static final Logger LOG = LoggerFactory.getLogger(Tenures.class);
+
+    private final NodeId self;
+    private final GroupDirectories directories;
+    private final TenureFile files;
+
+    /** The groups without a file whose log has shown that it is of tenure 0. */
+    private final Set<Long> inFirstTenure = Collections.synchronizedSet(new TreeSet<>());
+
+    private volatile BiConsumer<Long, String> onSetAside = (groupId, why) -> {};
+
+    Tenures(NodeId self, GroupDirectories directories, TenureFile files) {
+        this.self = self;
+        this.directories = directories;
+        this.files = files;
+    }
+
+    /** The listener gets the group id and a message, on the thread that has set the log aside. */
+    void onSetAside(BiConsumer<Long, String> listener) {
+        onSetAside = listener;
+    }
+
+    /**
+     * Opens or creates the log of one tenure.
+     *
+     * @param founders the members of the group before its first change
+     * @return empty if the request is outdated: that tenure is over, or a later one has started
+     */
+    Optional<GroupLog> open(GroupName name, int tenure, Membership founders) {
+        long groupId = name.groupId();
+        Optional<Tenure> recorded = recorded(groupId);
+        if (recorded.isEmpty() && tenure == 0) {
+            return openFirst(name);
+        }
+        Tenure known = recorded.or(() -> askLog(groupId)).orElseThrow(() -> files.missing(groupId, self));
+        if (known.number() > tenure || known.number() == tenure && known.isOver()) {
+            return Optional.empty();
+        }
+        if (known.number() < tenure) {
+            if (known.isOver() || !directories.hasLog(groupId)) {
+                directories.remove(groupId);
+            } else if (!inherit(name, MemberId.of(self, known.number()), MemberId.of(self, tenure), founders)) {
+                setAside(groupId, "it is not known to be of the node's present tenure " + tenure);
+            }
+            record(groupId, new Tenure(tenure, false));
+        }
+        return Optional.of(directories.openPartition(name));
+    }
+
+    private Optional<GroupLog> openFirst(GroupName name) {
+        GroupLog log = directories.openPartition(name);
+        int logged = LoggedTenure.of(log, self);
+        if (logged == 0) {
+            if (log.store().damage().isEmpty()) {
+                inFirstTenure.add(name.groupId());
+            }
+            return Optional.of(log);
+        }
+        log.store().close();
+        restore(name.groupId(), logged);
+        return Optional.empty();
+    }
+
+    /**
+     * Gives the log to the new member if it is the group's only one. Then the old member is the only voter, as of the
+     * placement just before the new tenure. So the node was readmitted, and no other node was given a replica meanwhile.
+     */
+    private boolean inherit(GroupName name, NodeId old, NodeId member, Membership founders) {
+        GroupLog log;
+        try {
+            log = directories.openPartition(name);
+        } catch (CorruptLogException damaged) {
+            return false;
+        }
+        try (LogStore store = log.store()) {
+            int tenure = MemberId.tenure(member);
+            Membership members = LoggedTenure.members(log).reduce(founders, (earlier, later) -> later);
+            if (store.damage().isEmpty()
+                    && store.recovered().terms().lastIndex() > 0
+                    && members.equals(new Membership(List.of(old), tenure - 1))) {
+                LoggedTenure.handOver(store, member);
+                LOG.info("{}: {} goes on with the log that it had before its readmission", name, self);
+                return true;
+            }
+            // A crash may have come between the handover and the file.
+            return LoggedTenure.of(log, self) == tenure;
+        }
+    }
+
+    /**
+     * Permanently ends a tenure, and removes its log. The log of a later tenure is kept.
+     *
+     * @return true if the group's log is gone; false if a later tenure has started
+     */
+    boolean end(long groupId, int tenure) {
+        Optional<Tenure> found = recorded(groupId).or(() -> askLogOnce(groupId));
+        if (found.isEmpty()) {
+            setAside(groupId, "the node has left the group, but the log is too damaged to show its tenure");
+        }
+        Tenure known = found.orElse(Tenure.FIRST);
+        if (known.number() > tenure && !known.isOver()) {
+            return false;
+        }
+        // An end that is already recorded covers all earlier tenures. Still remove the log: a crash may have left
+        // files.
+        if (!known.isOver() || known.number() < tenure) {
+            record(groupId, new Tenure(tenure, true));
+        }
+        directories.remove(groupId);
+        return true;
+    }
+
+    /** Removes the log and the tenure file of a deleted group. */
+    void delete(long groupId) {
+        inFirstTenure.remove(groupId);
+        directories.remove(groupId);
+        files.forget(groupId);
+    }
+
+    /** Reads the file. A damaged one is replaced if the log names its tenure. */
+    private Optional<Tenure> recorded(long groupId) {
+        try {
+            return files.of(groupId);
+        } catch (CorruptLogException damaged) {
+            return Optional.of(
+                    askLog(groupId).filter(logged -> logged.number() > 0).orElseThrow(() -> damaged));
+        }
+    }
+
+    /** The tenure of a group without a file; empty if its log is too damaged to tell. */
+    private Optional<Tenure> askLog(long groupId) {
+        if (inFirstTenure.contains(groupId) || !directories.hasLog(groupId)) {
+            return Optional.of(Tenure.FIRST);
+        }
+        GroupLog log;
+        try {
+            log = directories.openGroup(groupId);
+        } catch (CorruptLogException damaged) {
+            return Optional.empty();
+        }
+        log.store().close();
+        int logged = LoggedTenure.of(log, self);
+        if (logged > 0) {
+            return Optional.of(restore(groupId, logged));
+        }
+        return log.store().damage().isEmpty() ? Optional.of(Tenure.FIRST) : Optional.empty();
+    }
+
+    /** Does not wait for an unreadable log, because a replica must be able to leave a failing disk. */
+    private Optional<Tenure> askLogOnce(long groupId) {
+        try {
+            return askLog(groupId);
+        } catch (ShortageException passing) {
+            throw passing;
+        } catch (StorageException unreadable) {
+            return Optional.empty();
+        }
+    }
+
+    private Tenure restore(long groupId, int logged) {
+        Tenure tenure = new Tenure(logged, false);
+        record(groupId, tenure);
+        LOG.warn(
+                "group {} on {}: its file in {} was missing or damaged, and is restored from the log; check the disk",
+                groupId,
+                self,
+                TenureFile.DIRECTORY);
+        return tenure;
+    }
+
+    private void record(long groupId, Tenure tenure) {
+        files.put(groupId, tenure);
+        inFirstTenure.remove(groupId);
+    }
+
+    private void setAside(long groupId, String why) {
+        Path kept = directories.journal().setAside(groupId);
+        String message = why + "; it is kept in " + kept
+                + ", where `quorate log dump` reads it; it is not needed once the partition has all its records";
+        LOG.warn("group {} on {}: the log is set aside, because {}", groupId, self, message);
+        onSetAside.accept(groupId, message);
+    }
+}

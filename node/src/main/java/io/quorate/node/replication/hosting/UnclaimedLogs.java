@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.hosting;
+
+import io.quorate.node.seam.GuardedLoop;
+import io.quorate.raft.log.NodeId;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.LongPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the logs that are on disk although the registry has not asked for their replicas. Such a log is removed once
+ * the registry says that this node has left its group. Event loop only.
+ */
+final class UnclaimedLogs {
+    private static final int NOT_TRIED = -1;
+
+    private static final Logger LOG = LoggerFactory.getLogger(UnclaimedLogs.class);
+
+    private final NodeId self;
+    private final GuardedLoop loop;
+    private final DirectoryQueues queues;
+    private final GroupDirectories directories;
+    private final LongPredicate mayRetry;
+
+    /** By group id: the latest placement for which a removal was tried. */
+    private final SortedMap<Long, Integer> unclaimed = new TreeMap<>();
+
+    /** @param mayRetry false for a group that has got a replica meanwhile, and for all groups once the node stops */
+    UnclaimedLogs(
+            NodeId self,
+            GuardedLoop loop,
+            DirectoryQueues queues,
+            GroupDirectories directories,
+            LongPredicate mayRetry) {
+        this.self = self;
+        this.loop = loop;
+        this.queues = queues;
+        this.directories = directories;
+        this.mayRetry = mayRetry;
+    }
+
+    void add(long groupId) {
+        unclaimed.putIfAbsent(groupId, NOT_TRIED);
+    }
+
+    /** Stops tracking a log, without touching its files. */
+    void forget(long groupId) {
+        unclaimed.remove(groupId);
+    }
+
+    List<Long> groups() {
+        return List.copyOf(unclaimed.keySet());
+    }
+
+    /** Removes the group's log if it is unclaimed, because this node is not a member as of this placement. */
+    void leave(long groupId, int placement) {
+        Integer tried = unclaimed.get(groupId);
+        if (tried != null && tried < placement) {
+            unclaimed.put(groupId, placement);
+            endTenures(groupId, placement);
+        }
+    }
+
+    /** Removes what is left of a deleted group. It must have no open replica. */
+    void delete(long groupId) {
+        loop.offload(
+                queues.of(groupId),
+                () -> {
+                    directories.tenures().delete(groupId);
+                    return groupId;
+                },
+                removed -> LOG.debug("group {}: directory removed on {}", removed, self),
+                fault -> LOG.warn(
+                        "group {} on {}: cannot remove the log, will try again at the next start: {}",
+                        groupId,
+                        self,
+                        fault.getMessage()));
+    }
+
+    /** The log may survive this: a registry that replays old changes may end an earlier tenure than the log's. */
+    private void endTenures(long groupId, int placement) {
+        loop.offload(
+                queues.of(groupId),
+                () -> directories.tenures().end(groupId, placement),
+                ended -> {
+                    if (ended && unclaimed.remove(groupId) != null) {
+                        LOG.info("group {}: {} has left it", groupId, self);
+                    }
+                },
+                fault -> {
+                    LOG.warn(
+                            "group {} on {}: cannot remove the log, will try again: {}",
+                            groupId,
+                            self,
+                            fault.getMessage());
+                    loop.schedule(LocalReplicas.TENURE_RETRY_NANOS, () -> {
+                        if (mayRetry.test(groupId)) {
+                            endTenures(groupId, placement);
+                        }
+                    });
+                });
+    }
+}

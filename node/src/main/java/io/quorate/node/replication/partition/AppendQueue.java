@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.partition;
+
+import io.quorate.node.api.AppendListener;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.replication.replica.InflightBudget;
+import io.quorate.node.replication.replica.ReadBarrier;
+import io.quorate.raft.log.EntryId;
+import io.quorate.wire.BatchHeader;
+import java.util.ArrayDeque;
+import java.util.Objects;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The unanswered appends of one partition, in order of arrival.
+ *
+ * <pre>
+ *   [index 71, s1] [index 72, s2] [duplicate of 71, s3] [refused, s1] [index 73, s2]
+ *    └ answered when 71 is applied  └ each waits for the earlier ones, so every sender is answered in order
+ * </pre>
+ *
+ * <p>The queue also checks producer sequences against both applied and proposed batches. So a batch that is sent again
+ * while it is under way is never appended twice. Event loop only.
+ */
+final class AppendQueue {
+    private static final Logger LOG = LoggerFactory.getLogger(AppendQueue.class);
+
+    /** The bytes that a waiting duplicate or refusal takes from the budget. */
+    private static final int OVERHEAD_BYTES = 64;
+
+    /** The same for a conflict, which also holds two messages and a place at the read barrier. */
+    private static final int CONFLICT_BYTES = 1 << 10;
+
+    /** One append session. Its appends are answered in order. */
+    static final class Sender {
+        private int unanswered;
+    }
+
+    /** An append under way, or an answer that waits for earlier ones. */
+    private static final class Waiting {
+        final Sender sender;
+        final AppendListener listener;
+        final int chargedBytes;
+        /** The append is answered when this index is applied. */
+        final long index;
+
+        final long baseOffset;
+        final boolean duplicate;
+        /** Null unless the append is refused. */
+        @Nullable
+        Refusal refusal;
+        /** Whether the refusal rests on this leader's log, and so is void if the leadership is lost. */
+        boolean conflict;
+        /** True while a conflict waits for a majority to confirm the leadership. */
+        boolean unconfirmed;
+        /** The header of the proposed batch; null for a duplicate or a refusal. */
+        final @Nullable BatchHeader proposed;
+
+        /** The producer of the proposed batch; 0 if there is none. */
+        final long producerId;
+
+        Waiting(
+                Sender sender,
+                AppendListener listener,
+                int chargedBytes,
+                long index,
+                long baseOffset,
+                boolean duplicate,
+                @Nullable Refusal refusal,
+                @Nullable BatchHeader proposed) {
+            this.sender = sender;
+            this.listener = listener;
+            this.chargedBytes = chargedBytes;
+            this.index = index;
+            this.baseOffset = baseOffset;
+            this.duplicate = duplicate;
+            this.refusal = refusal;
+            this.proposed = proposed;
+            this.producerId = proposed == null ? 0 : proposed.producerId();
+        }
+
+        /** Only for a proposal. */
+        BatchHeader header() {
+            return Objects.requireNonNull(proposed);
+        }
+    }
+
+    private final ProducerTable applied;
+    private final InflightBudget budget;
+    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
+    /** Proposals of idempotent producers that are not applied yet, oldest first. */
+    private final ByProducer<Waiting> proposals = new ByProducer<>();
+
+    /** The arguments of the last {@link #completeUpTo}. */
+    private long appliedIndex;
+
+    private long ledGeneration;
+
+    AppendQueue(ProducerTable applied, InflightBudget budget) {
+        this.applied = applied;
+        this.budget = budget;
+    }
+
+    boolean isEmpty() {
+        return waiting.isEmpty();
+    }
+
+    /** Returns the header with its full sequence, as the other methods need it. */
+    BatchHeader widen(BatchHeader header) {
+        return header.widenedNear(nextSequence(header));
+    }
+
+    /** The sequence that follows the applied and proposed batches of this batch's producer and epoch. */
+    long nextSequence(BatchHeader header) {
+        ArrayDeque<Waiting> underWay = proposals.of(header.producerId());
+        if (underWay == null) {
+            return applied.nextSequence(header.producerId(), header.producerEpoch());
+        }
+        BatchHeader last = underWay.getLast().header();
+        return last.producerEpoch() == header.producerEpoch() ? last.baseSequence() + last.recordCount() : 0;
+    }
+
+    /**
+     * Checks a batch's sequence against the applied and the proposed batches of its producer.
+     *
+     * @param triedSince for a batch that is sent again: the lowest offset at which it may already be in the log
+     */
+    ProducerVerdict check(BatchHeader header, OptionalLong triedSince) {
+        ArrayDeque<Waiting> underWay = header.producerId() == 0 ? null : proposals.of(header.producerId());
+        if (underWay == null) {
+            return triedSince.isPresent() && applied.mayHaveForgotten(header.producerId(), triedSince.getAsLong())
+                    ? new ProducerVerdict.UnknownProducer()
+                    : applied.check(header);
+        }
+        BatchHeader last = underWay.getLast().header();
+        if (header.producerEpoch() != last.producerEpoch()) {
+            return ProducerTable.checkEpoch(header, last.producerEpoch());
+        }
+        long expected = last.baseSequence() + last.recordCount();
+        if (header.baseSequence() == expected) {
+            return ProducerVerdict.New.INSTANCE;
+        }
+        if (header.baseSequence() + header.recordCount() > expected) {
+            return new ProducerVerdict.OutOfSequence(expected);
+        }
+        for (Waiting proposal : underWay) {
+            BatchHeader proposed = proposal.header();
+            long skipped = header.baseSequence() - proposed.baseSequence();
+            if (proposed.producerEpoch() == header.producerEpoch()
+                    && skipped >= 0
+                    && skipped + header.recordCount() <= proposed.recordCount()) {
+                return new ProducerVerdict.Duplicate(proposal.baseOffset + skipped);
+            }
+        }
+        return applied.check(header) instanceof ProducerVerdict.Duplicate duplicate
+                ? duplicate
+                : new ProducerVerdict.DuplicateTooOld(expected);
+    }
+
+    /** Whether the producer has batches that are proposed but not yet applied. */
+    boolean hasProposalsOf(long producerId) {
+        return proposals.of(producerId) != null;
+    }
+
+    void addProposal(
+            Sender sender, AppendListener listener, int sizeBytes, EntryId id, long baseOffset, BatchHeader header) {
+        Waiting proposal = new Waiting(sender, listener, sizeBytes, id.index(), baseOffset, false, null, header);
+        add(proposal);
+        if (header.producerId() != 0) {
+            proposals.add(header.producerId(), proposal);
+        }
+    }
+
+    /** Answers a duplicate after all earlier appends, or at once if its sender and producer have none under way. */
+    void addDuplicate(
+            Sender sender, AppendListener listener, BatchHeader header, long baseOffset, long currentGeneration) {
+        if (sender.unanswered == 0 && !hasProposalsOf(header.producerId())) {
+            tell(listener, l -> l.onCommitted(baseOffset, currentGeneration, true));
+        } else {
+            add(new Waiting(sender, listener, OVERHEAD_BYTES, lastIndex(), baseOffset, true, null, null));
+        }
+    }
+
+    /** Refuses when the sender's earlier appends have been answered. */
+    void addRefusal(Sender sender, AppendListener listener, Refusal refusal) {
+        if (sender.unanswered == 0) {
+            tell(listener, l -> l.onRefused(refusal));
+        } else {
+            add(new Waiting(sender, listener, OVERHEAD_BYTES, lastIndex(), 0, false, refusal, null));
+        }
+    }
+
+    /**
+     * Adds a conflict with the end of this leader's log. It is answered only when it is known to be true:
+     *
+     * <ol>
+     *   <li>All earlier proposals are applied. Otherwise the records that it conflicts with may still be lost.
+     *   <li>A majority has confirmed the leadership. Otherwise another leader may have a longer log.
+     * </ol>
+     *
+     * @param otherwise the answer if the leadership cannot be confirmed
+     * @return the reader that the caller must give to the read barrier
+     */
+    ReadBarrier.Reader addConflict(Sender sender, AppendListener listener, Refusal conflict, Refusal otherwise) {
+        Waiting append = new Waiting(sender, listener, CONFLICT_BYTES, lastIndex(), 0, false, conflict, null);
+        append.conflict = true;
+        append.unconfirmed = true;
+        add(append);
+        return new ReadBarrier.Reader() {
+            @Override
+            public void onSafe() {
+                settle(append, conflict);
+            }
+
+            @Override
+            public void onUnsafe() {
+                settle(append, otherwise);
+            }
+        };
+    }
+
+    private void settle(Waiting conflict, Refusal answer) {
+        conflict.refusal = answer;
+        conflict.unconfirmed = false;
+        completeUpTo(appliedIndex, ledGeneration);
+    }
+
+    private long lastIndex() {
+        return waiting.isEmpty() ? 0 : waiting.getLast().index;
+    }
+
+    private void add(Waiting append) {
+        waiting.add(append);
+        append.sender.unanswered++;
+        budget.take(append.chargedBytes);
+    }
+
+    /** Answers the appends that waited for entries up to {@code index}, which are now applied. */
+    void completeUpTo(long index, long generation) {
+        appliedIndex = index;
+        ledGeneration = generation;
+        while (!waiting.isEmpty() && waiting.peek().index <= index && !waiting.peek().unconfirmed) {
+            Waiting append = poll();
+            Refusal refusal = append.refusal;
+            if (refusal != null) {
+                tell(append.listener, l -> l.onRefused(refusal));
+            } else {
+                tell(append.listener, l -> l.onCommitted(append.baseOffset, generation, append.duplicate));
+            }
+        }
+    }
+
+    /** Refuses all waiting appends, because their outcome is now unknown. */
+    void abandon(Refusal leadershipLost) {
+        while (!waiting.isEmpty()) {
+            Waiting append = poll();
+            Refusal refusal = append.refusal != null && !append.conflict ? append.refusal : leadershipLost;
+            tell(append.listener, l -> l.onRefused(refusal));
+        }
+    }
+
+    private Waiting poll() {
+        Waiting append = waiting.removeFirst();
+        append.sender.unanswered--;
+        budget.giveBack(append.chargedBytes);
+        if (append.producerId != 0) {
+            proposals.removeOldest(append.producerId);
+        }
+        return append;
+    }
+
+    private interface Answer {
+        void give(AppendListener listener);
+    }
+
+    /** A listener that throws must not fail the replica. */
+    private static void tell(AppendListener listener, Answer answer) {
+        try {
+            answer.give(listener);
+        } catch (RuntimeException e) {
+            LOG.warn("an append's listener failed", e);
+        }
+    }
+}

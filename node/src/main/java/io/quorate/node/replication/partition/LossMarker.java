@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.partition;
+
+import io.quorate.logstore.LostEntry;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.RecordBatchBuilder;
+import io.quorate.wire.RecordHeader;
+import java.util.List;
+
+/**
+ * Creates the entries that replace lost records after an operator has accepted the loss. Each lost record becomes an
+ * empty record at the same offset, with the header {@link #HEADER}. Every release can store and send such records, and
+ * readers can tell them from real ones.
+ */
+public final class LossMarker {
+    static final String HEADER = "quorate.lost";
+
+    private static final byte[] NOTHING = {};
+    private static final List<RecordHeader> HEADERS = List.of(new RecordHeader(HEADER, NOTHING));
+
+    private LossMarker() {}
+
+    /**
+     * The replacement for a lost entry. Every replica creates the same one.
+     *
+     * @throws IllegalArgumentException if the lost entry changed the membership, or had too many records
+     */
+    public static LogEntry inPlaceOf(LostEntry lost) {
+        if (lost.type() == EntryType.MEMBERSHIP) {
+            throw new IllegalArgumentException(
+                    "entry " + lost.id() + " changed the members of the group, so a marker cannot replace it");
+        }
+        return new LogEntry(
+                lost.id(),
+                lost.recordCount() == 0 ? EntryType.NO_OP : EntryType.RECORDS,
+                lost.baseOffset(),
+                lost.recordCount(),
+                lost.timestampMillis(),
+                lost.recordCount() == 0 ? Payload.EMPTY : records(lost.recordCount(), lost.timestampMillis()));
+    }
+
+    /** Whether the entry stands for lost records. */
+    public static boolean isOne(LogEntry entry) {
+        return entry.type() == EntryType.RECORDS
+                && entry.payload().equals(records(entry.recordCount(), entry.timestampMillis()));
+    }
+
+    private static Payload records(int count, long timestampMillis) {
+        RecordBatchBuilder batch = new RecordBatchBuilder(count * 24);
+        for (int i = 0; i < count; i++) {
+            batch.append(timestampMillis, null, NOTHING, HEADERS);
+        }
+        return Payload.wrap(batch.build(0, 0, 0));
+    }
+}

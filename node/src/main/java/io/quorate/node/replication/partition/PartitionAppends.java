@@ -1,0 +1,324 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.partition;
+
+import io.quorate.node.api.AppendListener;
+import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.feature.Features;
+import io.quorate.node.replication.disk.DiskSpace;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.replica.InflightBudget;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.seam.GuardedLoop;
+import io.quorate.node.time.ClusterClock;
+import io.quorate.raft.Proposal;
+import io.quorate.raft.ProposeResult;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchHeader;
+import io.quorate.wire.InvalidBatchException;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Decides on each append to a partition: proposes it, answers it as a duplicate, holds it during a change of leader, or
+ * refuses it. {@link AppendQueue} delivers the answers in order. Event loop only.
+ */
+final class PartitionAppends {
+    private final GuardedLoop loop;
+    private final ClusterClock time;
+    private final DiskSpace space;
+    private final InflightBudget budget;
+    private final Features features;
+    private final PartitionReplica partition;
+    private final GroupName name;
+    private final Replica replica;
+    private final PartitionStateMachine machine;
+    private final AppendQueue queue;
+    private final HeldAppends held = new HeldAppends();
+
+    private int maxBatchBytes;
+
+    private boolean handingOver;
+
+    /** The high-water mark at the time when writers were redirected to a new leader; empty if none were. */
+    private OptionalLong redirectedAtOffset = OptionalLong.empty();
+
+    PartitionAppends(
+            GuardedLoop loop,
+            ClusterClock time,
+            DiskSpace space,
+            InflightBudget budget,
+            Features features,
+            PartitionReplica partition,
+            int maxBatchBytes) {
+        this.loop = loop;
+        this.time = time;
+        this.space = space;
+        this.budget = budget;
+        this.features = features;
+        this.partition = partition;
+        this.name = partition.name();
+        this.replica = partition.replica();
+        this.machine = partition.machine();
+        this.queue = new AppendQueue(machine.producers(), budget);
+        this.maxBatchBytes = maxBatchBytes;
+    }
+
+    void setMaxBatchBytes(int maxBatchBytes) {
+        this.maxBatchBytes = maxBatchBytes;
+    }
+
+    /**
+     * Opens an append session. This works as soon as this member leads. Appends then wait until it has applied the
+     * entries of earlier leaders, which is faster than a retry by the client.
+     *
+     * @param generation the generation that the client expects; an outdated one is refused as FENCED
+     */
+    Result<AppendTarget> open(OptionalLong generation) {
+        long current = replica.core().term();
+        if (generation.isPresent() && isOver(generation.getAsLong())) {
+            return new Result.Refused<>(PartitionRefusals.fenced(name, generation.getAsLong(), current));
+        }
+        Optional<Refusal> refusal = replica.leads(current) ? Optional.empty() : partition.whyNotLeading();
+        if (refusal.isEmpty() && generation.isPresent() && generation.getAsLong() > current) {
+            refusal = Optional.of(PartitionRefusals.behind(name, generation.getAsLong(), current));
+        }
+        return refusal.isPresent()
+                ? new Result.Refused<>(refusal.get())
+                : new Result.Ok<>(new Session(current, machine.nextOffset(), new AppendQueue.Sender()));
+    }
+
+    /**
+     * Whether a later generation has a leader. A majority has then left this generation, so it cannot commit any more.
+     * Any replica that knows this may fence the client, not only the new leader (promise P5).
+     */
+    private boolean isOver(long generation) {
+        return replica.isRunning()
+                && generation < replica.core().term()
+                && replica.core().leader().isPresent();
+    }
+
+    private final class Session implements AppendTarget {
+        private final long generation;
+        private final long nextOffset;
+        private final AppendQueue.Sender sender;
+
+        Session(long generation, long nextOffset, AppendQueue.Sender sender) {
+            this.generation = generation;
+            this.nextOffset = nextOffset;
+            this.sender = sender;
+        }
+
+        @Override
+        public long generation() {
+            return generation;
+        }
+
+        @Override
+        public long nextOffset() {
+            return nextOffset;
+        }
+
+        @Override
+        public boolean isLed() {
+            return !partition.isStopped() && replica.leads(generation);
+        }
+
+        @Override
+        public void append(
+                Payload batch, OptionalLong triedSince, OptionalLong expectedNextOffset, AppendListener listener) {
+            // A bug in here must fail this replica, not the caller.
+            replica.run(() -> {
+                Runnable decide = () -> decide(generation, sender, batch, triedSince, expectedNextOffset, listener);
+                boolean early = isRecovering(generation) || isBetweenLeaders();
+                if (!early || !held.hold(batch.size(), decide)) {
+                    decide.run();
+                }
+            });
+        }
+    }
+
+    /** Whether this member leads but has not yet applied the entries of earlier leaders. */
+    private boolean isRecovering(long generation) {
+        return replica.leads(generation) && !replica.isReadyLeader();
+    }
+
+    /** True from the start of a hand-over until the leader locator knows the next leader. */
+    private boolean isBetweenLeaders() {
+        handingOver = !partition.isStopped()
+                && replica.isRunning()
+                && (replica.core().transferTarget().isPresent() || handingOver && !replica.hasReportedLeader());
+        return handingOver;
+    }
+
+    private void decide(
+            long generation,
+            AppendQueue.Sender sender,
+            Payload batch,
+            OptionalLong triedSince,
+            OptionalLong expectedNextOffset,
+            AppendListener listener) {
+        Optional<Refusal> refusal = whyNotAdmitted(generation, batch, triedSince);
+        if (refusal.isPresent()) {
+            if (!replica.leads(generation) && !hasRedirectedWriters()) {
+                redirectedAtOffset = OptionalLong.of(machine.nextOffset());
+            }
+            queue.addRefusal(sender, listener, refusal.get());
+            return;
+        }
+        BatchHeader header;
+        try {
+            header = verify(batch);
+        } catch (InvalidBatchException invalid) {
+            queue.addRefusal(sender, listener, PartitionRefusals.corrupt(invalid));
+            return;
+        }
+        ProducerVerdict verdict = queue.check(header, triedSince);
+        // The log includes proposed entries. A batch that follows them is committed together with them, or never.
+        long endOffset = replica.core().nextOffset();
+        if (verdict instanceof ProducerVerdict.New) {
+            if (allows(expectedNextOffset, endOffset)) {
+                propose(sender, batch, header, listener);
+            } else {
+                refuseAsConflict(sender, listener, expectedNextOffset.getAsLong(), endOffset);
+            }
+        } else if (verdict instanceof ProducerVerdict.Duplicate duplicate) {
+            // A conflict leaves its sequence free. So the batch in the log is this one only if it met this condition.
+            if (allows(expectedNextOffset, duplicate.baseOffset())) {
+                queue.addDuplicate(sender, listener, header, duplicate.baseOffset(), generation);
+            } else if (allows(expectedNextOffset, endOffset)) {
+                queue.addRefusal(sender, listener, PartitionRefusals.outOfSequence(header, queue.nextSequence(header)));
+            } else {
+                refuseAsConflict(sender, listener, expectedNextOffset.getAsLong(), endOffset);
+            }
+        } else {
+            queue.addRefusal(sender, listener, refusalFor(verdict, header));
+        }
+    }
+
+    private BatchHeader verify(Payload batch) throws InvalidBatchException {
+        return queue.widen(BatchHeader.verify(batch.array(), batch.arrayOffset(), batch.size()));
+    }
+
+    private static boolean allows(OptionalLong expectedNextOffset, long baseOffset) {
+        return expectedNextOffset.isEmpty() || expectedNextOffset.getAsLong() == baseOffset;
+    }
+
+    private void refuseAsConflict(AppendQueue.Sender sender, AppendListener listener, long expected, long actual) {
+        Refusal conflict = PartitionRefusals.offsetConflict(name, expected, actual);
+        replica.awaitLinearizable(queue.addConflict(sender, listener, conflict, PartitionRefusals.readOvertaken(name)));
+    }
+
+    private Optional<Refusal> whyNotAdmitted(long generation, Payload batch, OptionalLong triedSince) {
+        int sizeBytes = batch.size();
+        if (partition.isStopped()) {
+            return Optional.of(PartitionRefusals.shuttingDown());
+        }
+        if (!replica.leads(generation)) {
+            return Optional.of(partition.notLeading());
+        }
+        if (isRecovering(generation)) {
+            return Optional.of(PartitionRefusals.recovering(name));
+        }
+        if (time.isBeingChecked()) {
+            return Optional.of(PartitionRefusals.checkingClock(name));
+        }
+        if (sizeBytes > maxBatchBytes && !isInLog(batch, triedSince)) {
+            return Optional.of(PartitionRefusals.tooLarge(name, sizeBytes, maxBatchBytes));
+        }
+        if (space.isFull() || !space.majorityHasRoom(replica.core().membership())) {
+            return Optional.of(diskFull());
+        }
+        if (!budget.admits(sizeBytes)) {
+            return Optional.of(PartitionRefusals.nodeOverloaded(budget));
+        }
+        return Optional.empty();
+    }
+
+    /** A batch that was accepted under a higher size limit may be sent again. It must be answered as a duplicate. */
+    private boolean isInLog(Payload batch, OptionalLong triedSince) {
+        try {
+            return queue.check(verify(batch), triedSince) instanceof ProducerVerdict.Duplicate;
+        } catch (InvalidBatchException invalid) {
+            return false;
+        }
+    }
+
+    /** True after a writer was redirected to a new leader, until a record from that leader has been applied here. */
+    boolean hasRedirectedWriters() {
+        return redirectedAtOffset.isPresent() && machine.nextOffset() <= redirectedAtOffset.getAsLong();
+    }
+
+    private Refusal diskFull() {
+        List<NodeId> withoutRoom = replica.core().membership().voters().stream()
+                .map(MemberId::node)
+                .filter(voter -> !space.hasRoom(voter))
+                .toList();
+        return PartitionRefusals.diskFull(name, withoutRoom, space);
+    }
+
+    private Refusal refusalFor(ProducerVerdict verdict, BatchHeader header) {
+        if (verdict instanceof ProducerVerdict.OutOfSequence gap) {
+            return PartitionRefusals.outOfSequence(header, gap.expected());
+        }
+        if (verdict instanceof ProducerVerdict.DuplicateTooOld old) {
+            return PartitionRefusals.forgottenDuplicate(header, old.expected());
+        }
+        if (verdict instanceof ProducerVerdict.ProducerFenced fenced) {
+            return PartitionRefusals.producerFenced(header, fenced.epoch());
+        }
+        return PartitionRefusals.unknownProducer(name, header);
+    }
+
+    private void propose(AppendQueue.Sender sender, Payload batch, BatchHeader header, AppendListener listener) {
+        if (header.version() == BatchHeader.VERSION_2 && !features.isOn(Feature.RECORD_BATCH_2)) {
+            // Only a new batch gets here. A duplicate may come from a leader that learnt of the feature earlier.
+            queue.addRefusal(sender, listener, PartitionRefusals.version2NotEnabled());
+            return;
+        }
+        ProposeResult result =
+                replica.propose(new Proposal(EntryType.RECORDS, header.recordCount(), time.millis(), batch));
+        if (result instanceof ProposeResult.Admitted admitted) {
+            queue.addProposal(sender, listener, batch.size(), admitted.id(), admitted.baseOffset(), header);
+        } else if (result instanceof ProposeResult.Overloaded overloaded) {
+            queue.addRefusal(
+                    sender, listener, PartitionRefusals.partitionOverloaded(name, overloaded.uncommittedBytes()));
+        } else if (result instanceof ProposeResult.Transferring) {
+            queue.addRefusal(sender, listener, PartitionRefusals.handingOver(name));
+        } else {
+            queue.addRefusal(sender, listener, partition.notLeading());
+        }
+    }
+
+    /** Answers the applied appends. A new leader that is now ready also takes the held ones. */
+    void onApplied(long appliedIndex, long ledTerm) {
+        queue.completeUpTo(appliedIndex, ledTerm);
+        if (!held.isEmpty() && replica.isReadyLeader() && !isBetweenLeaders()) {
+            held.release();
+        }
+    }
+
+    /** Refuses the proposed appends, because their outcome is now unknown. */
+    void abandon(Refusal leadershipLost) {
+        queue.abandon(leadershipLost);
+    }
+
+    /** Redirects the held appends after the leadership was lost, unless they wait for the end of a hand-over. */
+    void redirectHeld() {
+        if (!held.isEmpty() && !isBetweenLeaders()) {
+            // Release them in a later task, when the leader locator knows that this leadership has ended.
+            loop.execute(held::release);
+        }
+    }
+
+    /** Accepts or refuses the held appends now. */
+    void releaseHeld() {
+        held.release();
+    }
+}

@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.partition;
+
+import io.quorate.logstore.CorruptLogException;
+import io.quorate.logstore.ShortageException;
+import io.quorate.logstore.StorageException;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.replication.disk.DiskSpace;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.replica.InflightBudget;
+import io.quorate.raft.log.NodeId;
+import io.quorate.wire.BatchHeader;
+import io.quorate.wire.InvalidBatchException;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Creates the refusals of partitions, with the metadata that docs/errors.md promises. */
+public final class PartitionRefusals {
+    /** About the time that a new leader needs to apply the entries of earlier leaders. */
+    private static final long RECOVERING_RETRY_MILLIS = 5;
+
+    /** A replica that got no read index from its leader is unlikely to get one within the next few milliseconds. */
+    private static final long NO_READ_INDEX_RETRY_MILLIS = 20;
+
+    /** About the time in which a node answers many of its appends under way. */
+    private static final long OVERLOADED_RETRY_MILLIS = 20;
+
+    private static final long SHORTAGE_RETRY_MILLIS = 1_000;
+
+    private PartitionRefusals() {}
+
+    public static Refusal unknownTopic(String topic) {
+        return Refusal.of(Reason.UNKNOWN_TOPIC, "there is no topic \"" + topic + "\" as far as this node knows")
+                .with("topic", topic);
+    }
+
+    public static Refusal unknownPartition(TopicPartition partition, int partitions) {
+        return Refusal.of(
+                        Reason.UNKNOWN_PARTITION,
+                        "topic \"" + partition.topic() + "\" has partitions 0 to " + (partitions - 1) + ", not "
+                                + partition.partition())
+                .with("topic", partition.topic())
+                .with("partition", partition.partition());
+    }
+
+    /** The group id in the request differs from the partition's. */
+    public static Refusal otherGroupId(TopicPartition asked, long currentGroupId) {
+        // Group ids only rise, so a topic that was created again has higher ones.
+        return asked.groupId() < currentGroupId
+                ? topicRecreated(asked, currentGroupId)
+                : notItsGroup(asked, currentGroupId);
+    }
+
+    private static Refusal topicRecreated(TopicPartition asked, long currentGroupId) {
+        return Refusal.of(
+                        Reason.TOPIC_RECREATED,
+                        asked + " as group " + asked.groupId() + " was deleted with its topic, which has been created"
+                                + " again since: the partition is group " + currentGroupId
+                                + " now and has offsets of its own; start again with the new topic")
+                .with("topic", asked.topic())
+                .with("group_id", currentGroupId);
+    }
+
+    /** This node does not know the partition, and could not ask the registry's leader whether it is new. */
+    public static Refusal mayBeNew(TopicPartition asked) {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "this node does not know " + asked
+                                + ", and the metadata leader did not answer whether it is new; ask again")
+                .retryAfter(NO_READ_INDEX_RETRY_MILLIS);
+    }
+
+    /** This node's copy of the registry is behind. */
+    public static Refusal notHeardOfYet(TopicPartition asked) {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "this node has not heard of " + asked + " as group " + asked.groupId()
+                                + " yet; ask another one")
+                .retryAfter(RECOVERING_RETRY_MILLIS);
+    }
+
+    private static Refusal notItsGroup(TopicPartition asked, long currentGroupId) {
+        return Refusal.of(
+                        Reason.INVALID_ARGUMENT,
+                        "group_id: " + asked + " is group " + currentGroupId + " and has never been group "
+                                + asked.groupId() + "; take the id from the topic's description")
+                .with("field", "group_id");
+    }
+
+    public static Refusal shuttingDown() {
+        return Refusal.of(Reason.SHUTTING_DOWN, "this node is shutting down; ask another one")
+                .retryAfter(100);
+    }
+
+    public static Refusal replicaLeft(GroupName group) {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "this node holds no replica of " + group.label() + " any more; look up its replicas again")
+                .retryAfter(20);
+    }
+
+    public static Refusal replicaFailed(GroupName group, String failure) {
+        return Refusal.of(Reason.REPLICA_FAILED, "the replica of " + group + " on this node has failed: " + failure);
+    }
+
+    static Refusal fenced(GroupName group, long asked, long current) {
+        return Refusal.of(
+                        Reason.FENCED,
+                        "generation " + asked + " of " + group.label() + " is over, the current one is " + current)
+                .with("generation", current);
+    }
+
+    static Refusal behind(GroupName group, long asked, long current) {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "this node knows " + group.label() + " only up to generation " + current
+                                + ", and has not yet heard of generation " + asked)
+                .retryAfter(RECOVERING_RETRY_MILLIS);
+    }
+
+    static Refusal recovering(GroupName group) {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "the leader of " + group.label()
+                                + " is recovering: it is still applying the entries of earlier leaders")
+                .retryAfter(RECOVERING_RETRY_MILLIS);
+    }
+
+    static Refusal checkingClock(GroupName group) {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "the leader of " + group.label()
+                                + " has just started, and is comparing its clock with the other nodes")
+                .retryAfter(RECOVERING_RETRY_MILLIS);
+    }
+
+    public static Refusal opening(GroupName group) {
+        return Refusal.of(Reason.NO_LEADER, "the replica of " + group.label() + " on this node is being opened")
+                .retryAfter(RECOVERING_RETRY_MILLIS);
+    }
+
+    static Refusal catchingUp(GroupName group) {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "the replica of " + group.label()
+                                + " on this node lacks entries that were trimmed: it is being"
+                                + " replaced by a snapshot of the leader")
+                .retryAfter(RECOVERING_RETRY_MILLIS);
+    }
+
+    static Refusal leadershipLost(GroupName group, long generation) {
+        return Refusal.of(
+                        Reason.LEADERSHIP_LOST,
+                        "leadership of " + group.label() + " in generation " + generation
+                                + " ended before the outcome was known: the batch may or may not have been appended; an idempotent"
+                                + " producer sends it again")
+                .retryAfter(RECOVERING_RETRY_MILLIS);
+    }
+
+    public static Refusal handingOver(GroupName group) {
+        return Refusal.of(Reason.NO_LEADER, "the leadership of " + group.label() + " is being handed to another node")
+                .retryAfter(RECOVERING_RETRY_MILLIS);
+    }
+
+    public static Refusal readOvertaken(GroupName group) {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "the leadership of " + group.label()
+                                + " changed before this node could confirm that it leads, or this node is slow; nothing"
+                                + " was done")
+                .retryAfter(RECOVERING_RETRY_MILLIS);
+    }
+
+    static Refusal noReadIndex(GroupName group) {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "the replica of " + group.label()
+                                + " on this node could not confirm in time that it is up to date for a linearizable"
+                                + " read; try again, or ask another replica")
+                .retryAfter(NO_READ_INDEX_RETRY_MILLIS);
+    }
+
+    static Refusal tooLarge(GroupName group, int sizeBytes, int limitBytes) {
+        return Refusal.of(
+                        Reason.RECORD_TOO_LARGE,
+                        "a batch of " + sizeBytes + " bytes is above the limit of " + limitBytes + " bytes of "
+                                + group.label()
+                                + "; send smaller batches, or raise limits.max_batch_bytes on all nodes, and then raise the topic's max_batch_bytes if it has its own")
+                .with("limit_bytes", limitBytes)
+                .with("size_bytes", sizeBytes);
+    }
+
+    static Refusal corrupt(InvalidBatchException cause) {
+        return Refusal.of(Reason.CORRUPT_BATCH, "not a valid record batch: " + cause.getMessage());
+    }
+
+    /** The refusal for a read that failed on the disk. */
+    static Refusal ofReadFault(GroupName group, StorageException fault) {
+        if (fault instanceof ShortageException) {
+            return Refusal.of(Reason.OVERLOADED, group.label() + " cannot be read for now: " + fault.getMessage())
+                    .retryAfter(SHORTAGE_RETRY_MILLIS);
+        }
+        String why = String.valueOf(fault.getMessage());
+        return fault instanceof CorruptLogException ? corruptReplica(group, why) : replicaFailed(group, why);
+    }
+
+    static Refusal nodeOverloaded(InflightBudget budget) {
+        return Refusal.of(
+                        Reason.OVERLOADED,
+                        "this node has " + budget.usedBytes() + " bytes of appends under way, its limit is "
+                                + budget.limitBytes())
+                .retryAfter(OVERLOADED_RETRY_MILLIS);
+    }
+
+    /** @param withoutRoom nodes of the group that can store no records now */
+    static Refusal diskFull(GroupName group, List<NodeId> withoutRoom, DiskSpace own) {
+        String nodes =
+                withoutRoom.stream().map(node -> Integer.toString(node.value())).collect(Collectors.joining(","));
+        return Refusal.of(
+                        Reason.DISK_FULL,
+                        "too few disks have room for appends to " + group.label() + ": the disks of nodes " + nodes
+                                + " are full; free or add space there (appends need "
+                                + own.requiredBytes() + " free bytes); reads still work")
+                .with("full_nodes", nodes)
+                .with("free_bytes", own.freeBytes())
+                .with("required_bytes", own.requiredBytes())
+                .retryAfter(own.checkIntervalMillis());
+    }
+
+    public static Refusal diskFull(DiskSpace own) {
+        return Refusal.of(
+                        Reason.DISK_FULL,
+                        "this node has " + own.freeBytes() + " bytes left on its disk and needs " + own.requiredBytes()
+                                + " for more partitions; free or add space")
+                .with("free_bytes", own.freeBytes())
+                .with("required_bytes", own.requiredBytes())
+                .retryAfter(own.checkIntervalMillis());
+    }
+
+    static Refusal partitionOverloaded(GroupName group, long uncommittedBytes) {
+        return Refusal.of(
+                        Reason.OVERLOADED,
+                        group.label() + " has " + uncommittedBytes
+                                + " bytes that wait to be committed, which is its limit")
+                .retryAfter(OVERLOADED_RETRY_MILLIS);
+    }
+
+    static Refusal version2NotEnabled() {
+        return Refusal.of(
+                Reason.FEATURE_NOT_ENABLED,
+                "batches of version 2 are accepted once all nodes of the cluster know them; send version 1, or"
+                        + " finish the upgrade (see quorate cluster status)");
+    }
+
+    static Refusal offsetConflict(GroupName group, long expected, long actual) {
+        return Refusal.of(
+                        Reason.OFFSET_CONFLICT,
+                        "the next offset of " + group.label() + " is " + actual + ", not the expected "
+                                + Long.toUnsignedString(expected)
+                                + "; nothing was appended; read up to there and decide again")
+                .with("next_offset", actual);
+    }
+
+    static Refusal outOfSequence(BatchHeader header, long expected) {
+        return Refusal.of(
+                        Reason.OUT_OF_SEQUENCE,
+                        "producer " + Long.toUnsignedString(header.producerId()) + " sent sequence "
+                                + header.baseSequence() + " (" + header.recordCount() + " records), expected "
+                                + expected)
+                .with("expected_sequence", expected);
+    }
+
+    static Refusal forgottenDuplicate(BatchHeader header, long expected) {
+        return Refusal.of(
+                        Reason.OUT_OF_SEQUENCE,
+                        "sequence " + header.baseSequence() + " of producer "
+                                + Long.toUnsignedString(header.producerId())
+                                + " is in the log already, but its offset is forgotten; expected " + expected)
+                .with("expected_sequence", expected);
+    }
+
+    static Refusal unknownProducer(GroupName group, BatchHeader header) {
+        return Refusal.of(
+                Reason.UNKNOWN_PRODUCER,
+                group.label() + " does not remember producer " + Long.toUnsignedString(header.producerId())
+                        + ", and sequence " + header.baseSequence()
+                        + " is not its first; start with a new producer id at sequence 0");
+    }
+
+    static Refusal producerFenced(BatchHeader header, int epoch) {
+        return Refusal.of(
+                        Reason.PRODUCER_FENCED,
+                        "producer " + Long.toUnsignedString(header.producerId()) + " has appended with epoch " + epoch
+                                + ", which fences epoch " + header.producerEpoch())
+                .with("epoch", epoch);
+    }
+
+    static Refusal trimmed(GroupName group, long offset, long lowWatermark) {
+        return Refusal.of(
+                        Reason.TRIMMED,
+                        "offset " + offset + " of " + group.label() + " is gone, the first one that is kept is "
+                                + lowWatermark)
+                .with("low_watermark", lowWatermark);
+    }
+
+    static Refusal beyondTail(GroupName group, long offset, long highWatermark) {
+        return Refusal.of(
+                        Reason.BEYOND_TAIL,
+                        "offset " + Long.toUnsignedString(offset) + " of " + group.label()
+                                + " is not there, the next one to be written is " + highWatermark)
+                .with("high_watermark", highWatermark);
+    }
+
+    static Refusal corruptReplica(GroupName group, String damage) {
+        return Refusal.of(
+                Reason.CORRUPT_REPLICA,
+                "the log of " + group + " on this node is damaged, and is being repaired from the other replicas; read"
+                        + " from one of them: " + damage);
+    }
+}

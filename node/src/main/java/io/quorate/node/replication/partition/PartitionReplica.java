@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.partition;
+
+import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.FoundOffset;
+import io.quorate.node.api.LostRecords;
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSession;
+import io.quorate.node.api.ReadSink;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.replication.disk.DiskSpace;
+import io.quorate.node.replication.group.GroupLog;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.LeaderLocator;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.replication.replica.ReplicaListener;
+import io.quorate.raft.RaftCore;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.Payload;
+import io.quorate.raft.message.AppendRequest;
+import io.quorate.raft.message.Message;
+import io.quorate.wire.BatchHeader;
+import io.quorate.wire.InvalidBatchException;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * A partition's replica on this node. It takes appends while it leads, and serves reads of applied entries.
+ *
+ * <p>A leader serves clients only after it has applied its own first entry. Its state then covers all entries that
+ * earlier leaders committed, so it misses no duplicate and hides no committed record. Event loop only.
+ */
+public final class PartitionReplica implements ReplicaListener {
+    private final DiskSpace space;
+    private final LeaderLocator leaders;
+    private final GroupName name;
+    private final PartitionStateMachine machine;
+    private final Replica replica;
+    private final PartitionAppends appends;
+    private final PartitionReads reads;
+    private final LogTrimmer trimmer;
+    private long ledTerm;
+
+    /** The start of the log on this disk when the replica was last opened, repaired or restored from a snapshot. */
+    private long heldFromOffset;
+
+    private long heldFromIndex;
+    private boolean stopped;
+
+    /**
+     * Starts the replica from its log.
+     *
+     * @param cores creates a core from the recovered log
+     * @param maxBatchBytes size limit of a batch
+     */
+    public PartitionReplica(
+            ReplicaContext sharedContext,
+            GroupName name,
+            GroupLog log,
+            Function<GroupLog, RaftCore> cores,
+            int maxBatchBytes,
+            Retention retention) {
+        this.name = name;
+        this.machine = new PartitionStateMachine(name);
+        log.state().ifPresent(machine::restore);
+        this.replica = new Replica(sharedContext, name, log, cores, machine, this);
+        ReplicaContext context = replica.context();
+        this.space = context.disk().space();
+        this.leaders = context.locator();
+        this.appends = new PartitionAppends(
+                context.loop(), context.time(), space, context.budget(), context.features(), this, maxBatchBytes);
+        this.reads = new PartitionReads(
+                context.loop(),
+                context.readExecutor(),
+                context.readTurns(),
+                context.disk(),
+                leaders,
+                new TimeLookup(context.time(), context.readExecutor(), this),
+                this);
+        this.trimmer = new LogTrimmer(
+                context.self(),
+                context.loop(),
+                context.time(),
+                context.disk().space(),
+                context.raft().electionTimeoutTicks(),
+                this,
+                retention);
+        noteBeginning();
+    }
+
+    public GroupName name() {
+        return name;
+    }
+
+    public void configure(int newMaxBatchBytes, Retention newRetention) {
+        appends.setMaxBatchBytes(newMaxBatchBytes);
+        trimmer.setRetention(newRetention);
+    }
+
+    public Replica replica() {
+        return replica;
+    }
+
+    boolean isStopped() {
+        return stopped;
+    }
+
+    PartitionStateMachine machine() {
+        return machine;
+    }
+
+    public ClusterView.GroupView view() {
+        return replica.view(machine.nextOffset());
+    }
+
+    private void noteBeginning() {
+        heldFromOffset = replica.store().firstOffset();
+        heldFromIndex = replica.store().firstIndex();
+    }
+
+    /**
+     * First offset that can be read here. A replica that started from a snapshot lacks the trimmed records, even if it
+     * has not applied the trim yet.
+     */
+    long lowWatermark() {
+        return Math.max(machine.lowWatermark(), heldFromOffset);
+    }
+
+    /** First index that is on this disk and not trimmed. */
+    long keepFromIndex() {
+        return Math.max(machine.keepFromIndex(), heldFromIndex);
+    }
+
+    public Marks marks() {
+        return new Marks(
+                lowWatermark(),
+                machine.nextOffset(),
+                replica.core().term(),
+                replica.core().leader().map(MemberId::node).map(NodeId::value).orElse(0));
+    }
+
+    /** Answers a client's request. A bug in it fails only this replica. */
+    public <T> Result<T> answer(Function<PartitionReplica, Result<T>> request) {
+        return replica.answer(() -> request.apply(this), () -> new Result.Refused<>(notLeading()));
+    }
+
+    /** Like {@link #answer}, for a request that is answered later. */
+    public void run(Consumer<PartitionReplica> request) {
+        replica.run(() -> request.accept(this));
+    }
+
+    // ---- inputs
+
+    public void housekeep() {
+        if (!stopped) {
+            replica.housekeep();
+            replica.run(trimmer::housekeep);
+        }
+    }
+
+    public void disconnected(NodeId peer) {
+        replica.disconnected(peer);
+    }
+
+    /** Handles a peer's message. Returns false if it was dropped because it has a damaged batch. */
+    public boolean step(NodeId from, Message message) {
+        if (message instanceof AppendRequest append && !areIntactBatches(append.entries())) {
+            return false;
+        }
+        if (message instanceof AppendRequest append && space.isExhausted() && carriesRecords(append)) {
+            // Drop the records as if the network had lost them. The leader sends them again.
+            return true;
+        }
+        replica.step(from, message);
+        return true;
+    }
+
+    private static boolean carriesRecords(AppendRequest append) {
+        for (LogEntry entry : append.entries()) {
+            if (entry.type() == EntryType.RECORDS) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether all record batches among these entries have the right checksum and record count. */
+    public static boolean areIntactBatches(List<LogEntry> entries) {
+        for (LogEntry entry : entries) {
+            if (entry.type() == EntryType.RECORDS) {
+                Payload batch = entry.payload();
+                try {
+                    BatchHeader header = BatchHeader.verify(batch.array(), batch.arrayOffset(), batch.size());
+                    if (header.recordCount() != entry.recordCount()) {
+                        return false;
+                    }
+                } catch (InvalidBatchException damagedOnTheWay) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    /** Refuses all requests under way and stops the replica. {@code onClosed} runs when the log is closed. */
+    public void stop(Refusal toReaders, Runnable onClosed) {
+        stopped = true;
+        appends.abandon(PartitionRefusals.leadershipLost(name, ledTerm));
+        appends.releaseHeld();
+        trimmer.abandon(PartitionRefusals.leadershipLost(name, ledTerm));
+        reads.refuseAll(toReaders);
+        replica.stop(onClosed);
+    }
+
+    // ---- appends
+
+    /** See {@link PartitionAppends#open}. */
+    public Result<AppendTarget> openAppend(OptionalLong generation) {
+        return appends.open(generation);
+    }
+
+    @Override
+    public boolean hasRedirectedWriters() {
+        return appends.hasRedirectedWriters();
+    }
+
+    /** Empty if this node leads the partition and may serve it. */
+    Optional<Refusal> whyNotLeading() {
+        if (replica.isReadyLeader()) {
+            return Optional.empty();
+        }
+        if (replica.isRunning() && replica.core().role() == RaftCore.Role.LEADER) {
+            return Optional.of(PartitionRefusals.recovering(name));
+        }
+        return Optional.of(notLeading());
+    }
+
+    Refusal notLeading() {
+        if (replica.hasFailed()) {
+            return PartitionRefusals.replicaFailed(name, replica.failure());
+        }
+        return stopped
+                ? PartitionRefusals.shuttingDown()
+                : leaders.elsewhere(name, replica.core().membership());
+    }
+
+    // ---- trims and losses
+
+    /** Permanently deletes the records below {@code offset}. Answers when the trim is committed and applied. */
+    public void trim(long offset, Consumer<Result<Marks>> answer) {
+        whyNotLeading()
+                .ifPresentOrElse(
+                        refusal -> answer.accept(new Result.Refused<>(refusal)), () -> trimmer.trimTo(offset, answer));
+    }
+
+    /** See {@link Replica#acceptLoss}. */
+    public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
+        replica.acceptLoss(gone, answer);
+    }
+
+    // ---- reads
+
+    public void tail(ReadConsistency consistency, Consumer<Result<Marks>> answer) {
+        reads.tail(consistency, answer);
+    }
+
+    public void findOffset(long appendTimeMillis, ReadConsistency consistency, Consumer<Result<FoundOffset>> answer) {
+        reads.findOffset(appendTimeMillis, consistency, answer);
+    }
+
+    /** See {@link PartitionReads#read}. */
+    public Result<ReadSession> read(ReadSpec spec, ReadSink sink) {
+        return reads.read(spec, sink);
+    }
+
+    // ---- events of the replica
+
+    @Override
+    public void onApplied(long appliedIndex) {
+        appends.onApplied(appliedIndex, ledTerm);
+        trimmer.onApplied(appliedIndex);
+        reads.onApplied();
+    }
+
+    @Override
+    public void onRepaired() {
+        noteBeginning();
+    }
+
+    @Override
+    public void onRestored() {
+        noteBeginning();
+        reads.onRestored();
+        onApplied(replica.appliedIndex());
+    }
+
+    @Override
+    public void onLeading(long term) {
+        ledTerm = term;
+    }
+
+    @Override
+    public void onLeadershipLost(long term) {
+        appends.abandon(PartitionRefusals.leadershipLost(name, term));
+        trimmer.abandon(PartitionRefusals.leadershipLost(name, term));
+        appends.redirectHeld();
+        reads.refuseLeaderReads(notLeading());
+    }
+
+    @Override
+    public void onLeaderSettled() {
+        appends.releaseHeld();
+    }
+
+    @Override
+    public void onFailed() {
+        appends.releaseHeld();
+        reads.refuseAll(
+                replica.isQuarantined() ? PartitionRefusals.corruptReplica(name, replica.failure()) : notLeading());
+    }
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.partition;
+
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.StateMachine;
+import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.GroupSnapshot;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchHeader;
+
+/**
+ * The state of a partition apart from its records: the next offset, the start of the log, and the producers' sequences.
+ * It depends only on the log, so replicas that have applied the same entries have the same state.
+ *
+ * <p>Invariants: every entry starts at the offset where the previous one ended. The low-water mark never falls, and is
+ * never above the next offset.
+ */
+public final class PartitionStateMachine implements StateMachine {
+    private final GroupName name;
+    private final ProducerTable producers = new ProducerTable();
+    private long nextOffset;
+    private long lowWatermark;
+    private long keepFromIndex;
+
+    public PartitionStateMachine(GroupName name) {
+        this.name = name;
+    }
+
+    @Override
+    public void restore(GroupSnapshot snapshot) {
+        producers.clear();
+        Trim begin = PartitionCodec.decodeState(snapshot.state(), producers);
+        nextOffset = snapshot.nextOffset();
+        lowWatermark = begin.lowWatermark();
+        keepFromIndex = begin.keepFromIndex();
+    }
+
+    @Override
+    public Frozen freeze() {
+        Trim begin = new Trim(lowWatermark, keepFromIndex);
+        ProducerTable.View view = producers.view();
+        return () -> PartitionCodec.encode(begin, view);
+    }
+
+    /** The high-water mark. */
+    @Override
+    public long nextOffset() {
+        return nextOffset;
+    }
+
+    /** First offset that is kept. */
+    @Override
+    public long lowWatermark() {
+        return lowWatermark;
+    }
+
+    /** First index that must be kept; the entries before it may be gone from the disk. */
+    public long keepFromIndex() {
+        return keepFromIndex;
+    }
+
+    public ProducerTable producers() {
+        return producers;
+    }
+
+    /**
+     * Applies a batch or a trim.
+     *
+     * @throws IllegalStateException if the entry starts at the wrong offset, through a bug or undetected damage
+     * @throws UnreadableLogException if this release does not know the command or the type of the entry
+     */
+    @Override
+    public void apply(LogEntry entry) {
+        if (entry.baseOffset() != nextOffset) {
+            throw new IllegalStateException(name + ": entry " + entry.id() + " starts at offset " + entry.baseOffset()
+                    + " instead of " + nextOffset);
+        }
+        if (entry.type() == EntryType.RECORDS) {
+            // The batch was verified before it entered the log. On disk, the log's own checksum protects it.
+            Payload batch = entry.payload();
+            producers.append(BatchHeader.read(batch.array(), batch.arrayOffset()), entry.baseOffset());
+            nextOffset = entry.nextOffset();
+        } else if (entry.type() == EntryType.COMMAND) {
+            Trim trim = PartitionCodec.decodeTrim(entry.payload());
+            lowWatermark = Math.max(lowWatermark, Math.min(trim.lowWatermark(), nextOffset));
+            keepFromIndex = Math.max(keepFromIndex, Math.min(trim.keepFromIndex(), entry.index()));
+        } else if (entry.type() != EntryType.NO_OP && entry.type() != EntryType.MEMBERSHIP) {
+            throw new UnreadableLogException(name + ": entry " + entry.id() + " is a " + entry.type()
+                    + ", which this release does not know in a partition's log; a newer one wrote it");
+        }
+    }
+}

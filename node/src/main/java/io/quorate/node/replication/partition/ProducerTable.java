@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.partition;
+
+import io.quorate.wire.BatchHeader;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers the sequences and offsets of each producer's batches, to recognise duplicates (promise P4). It depends only
+ * on the log, so replicas that have applied the same entries have the same table.
+ *
+ * <pre>
+ *   producer 17, epoch 2:   [seq 0–99 → offset 40–139] [seq 100–149 → offset 180–229]     next sequence: 150
+ * </pre>
+ *
+ * <p>Ranges that are contiguous in both sequence and offset are merged. At its limits, the table forgets a producer's
+ * oldest range, or the producer that appended least recently. A newer epoch starts again at sequence 0 and drops the
+ * ranges of the older one.
+ *
+ * <p>The table keeps sequences of 64 bits. It widens the 31 bits of a batch of version 2, so a batch is recognised in
+ * either version.
+ *
+ * <p>Only a {@link View} is thread-safe. Taking one visits the producers but not their ranges (10,000 in 0.1 ms). A
+ * producer that is in a view is copied before its next change.
+ */
+public final class ProducerTable {
+    public static final int MAX_RANGES_PER_PRODUCER = 64;
+    public static final int MAX_PRODUCERS = 10_000;
+
+    /** One producer's window of ranges. */
+    private static final class Producer {
+        final long id;
+        /** The number of views when this object was created. Only later views can contain it. */
+        final int views;
+
+        int epoch;
+        /** Triples of first sequence, count and base offset, oldest first. */
+        long[] ranges;
+
+        int size;
+
+        Producer(long id, int views, int epoch, long[] ranges, int size) {
+            this.id = id;
+            this.views = views;
+            this.epoch = epoch;
+            this.ranges = ranges;
+            this.size = size;
+        }
+
+        Producer(long id, int views, int epoch) {
+            this(id, views, epoch, new long[3], 0);
+        }
+
+        Producer copy(int newViews) {
+            return new Producer(id, newViews, epoch, Arrays.copyOf(ranges, 3 * size), size);
+        }
+
+        long first(int range) {
+            return ranges[3 * range];
+        }
+
+        long end(int range) {
+            return ranges[3 * range] + ranges[3 * range + 1];
+        }
+
+        long baseOffset(int range) {
+            return ranges[3 * range + 2];
+        }
+
+        /** The offset after the producer's last batch. */
+        long endOffset() {
+            return baseOffset(size - 1) + ranges[3 * (size - 1) + 1];
+        }
+
+        long nextSequence() {
+            return size == 0 ? 0 : end(size - 1);
+        }
+
+        void add(long firstSequence, int count, long baseOffset, int maxRanges) {
+            if (size > 0 && nextSequence() == firstSequence) {
+                int last = size - 1;
+                if (baseOffset(last) + ranges[3 * last + 1] == baseOffset) {
+                    ranges[3 * last + 1] += count;
+                    return;
+                }
+            }
+            if (size == maxRanges) {
+                System.arraycopy(ranges, 3, ranges, 0, 3 * (size - 1));
+                size--;
+            } else if (3 * size == ranges.length) {
+                ranges = Arrays.copyOf(ranges, 3 * Math.min(maxRanges, 2 * size));
+            }
+            ranges[3 * size] = firstSequence;
+            ranges[3 * size + 1] = count;
+            ranges[3 * size + 2] = baseOffset;
+            size++;
+        }
+    }
+
+    private final int maxProducers;
+    private final int maxRanges;
+    /** The producer that appended least recently comes first. */
+    private final Map<Long, Producer> producers = new LinkedHashMap<>();
+
+    /** The last of {@link #producers}. Most batches come from it, and then need no look-up. */
+    private @Nullable Producer latest;
+
+    private int views;
+
+    public ProducerTable() {
+        this(MAX_PRODUCERS, MAX_RANGES_PER_PRODUCER);
+    }
+
+    /** For tests only: all replicas of a partition must use the same limits. */
+    ProducerTable(int maxProducers, int maxRanges) {
+        this.maxProducers = maxProducers;
+        this.maxRanges = maxRanges;
+    }
+
+    /** Visits the producers, starting with the one that appended least recently. */
+    interface Visitor {
+        /** @param ranges starts with {@code count} triples of first sequence, count and base offset, oldest first */
+        void onProducer(long producerId, int epoch, long[] ranges, int count);
+    }
+
+    /** An immutable copy of the table. Any thread. */
+    static final class View {
+        private final Producer[] producers;
+
+        private View(Producer[] producers) {
+            this.producers = producers;
+        }
+
+        int size() {
+            return producers.length;
+        }
+
+        void forEach(Visitor visitor) {
+            for (Producer producer : producers) {
+                visitor.onProducer(producer.id, producer.epoch, producer.ranges, producer.size);
+            }
+        }
+    }
+
+    View view() {
+        views++;
+        return new View(producers.values().toArray(new Producer[0]));
+    }
+
+    /**
+     * Adds a producer from a snapshot. Call in the order of {@link View#forEach}.
+     *
+     * @throws IllegalArgumentException if the producer is in the table already, is malformed or exceeds a limit
+     */
+    void restore(long producerId, int epoch, long[] ranges) {
+        int size = ranges.length / 3;
+        if (producerId == 0
+                || producers.containsKey(producerId)
+                || producers.size() == maxProducers
+                || size == 0
+                || size > maxRanges
+                || ranges.length % 3 != 0) {
+            throw new IllegalArgumentException("producer " + Long.toUnsignedString(producerId) + " with "
+                    + ranges.length + " numbers is not valid in a table of " + producers.size() + " producers");
+        }
+        latest = new Producer(producerId, views, epoch, ranges.clone(), size);
+        producers.put(producerId, latest);
+    }
+
+    public int size() {
+        return producers.size();
+    }
+
+    void clear() {
+        producers.clear();
+        latest = null;
+    }
+
+    private @Nullable Producer find(long producerId) {
+        return latest != null && latest.id == producerId ? latest : producers.get(producerId);
+    }
+
+    /** The sequence that follows the last batch of this producer and epoch; 0 if there is none. */
+    long nextSequence(long producerId, int epoch) {
+        Producer producer = find(producerId);
+        return producer == null || producer.epoch != epoch ? 0 : producer.nextSequence();
+    }
+
+    /** Tells whether a batch is new, a duplicate or out of sequence. Does not change the table. */
+    public ProducerVerdict check(BatchHeader header) {
+        if (header.producerId() == 0) {
+            return ProducerVerdict.New.INSTANCE;
+        }
+        Producer producer = find(header.producerId());
+        if (producer == null) {
+            return header.baseSequence() == 0 ? ProducerVerdict.New.INSTANCE : new ProducerVerdict.UnknownProducer();
+        }
+        if (header.producerEpoch() != producer.epoch) {
+            return checkEpoch(header, producer.epoch);
+        }
+        long expected = producer.nextSequence();
+        long first = header.widenedNear(expected).baseSequence();
+        if (first == expected) {
+            return ProducerVerdict.New.INSTANCE;
+        }
+        long end = first + header.recordCount();
+        if (end > expected) {
+            return new ProducerVerdict.OutOfSequence(expected);
+        }
+        if (first < producer.first(0)) {
+            return new ProducerVerdict.DuplicateTooOld(expected);
+        }
+        for (int range = producer.size - 1; range >= 0; range--) {
+            if (first >= producer.first(range)) {
+                // A batch has contiguous offsets. So a batch that spans two ranges cannot be a duplicate.
+                return end <= producer.end(range)
+                        ? new ProducerVerdict.Duplicate(producer.baseOffset(range) + first - producer.first(range))
+                        : new ProducerVerdict.OutOfSequence(expected);
+            }
+        }
+        throw new IllegalStateException("sequence " + first + " is inside the window, but in none of its ranges");
+    }
+
+    /**
+     * Whether an unknown producer may have appended at or after this offset. Only a full table forgets producers, and a
+     * forgotten producer appended less recently than all producers in the table.
+     */
+    boolean mayHaveForgotten(long producerId, long sinceOffset) {
+        if (producerId == 0 || producers.containsKey(producerId) || producers.size() < maxProducers) {
+            return false;
+        }
+        Producer leastRecent = producers.values().iterator().next();
+        return sinceOffset < leastRecent.endOffset();
+    }
+
+    /** Checks a batch whose epoch differs from its producer's known epoch. */
+    static ProducerVerdict checkEpoch(BatchHeader header, int knownEpoch) {
+        if (header.producerEpoch() < knownEpoch) {
+            return new ProducerVerdict.ProducerFenced(knownEpoch);
+        }
+        return header.baseSequence() == 0 ? ProducerVerdict.New.INSTANCE : new ProducerVerdict.OutOfSequence(0);
+    }
+
+    /** Notes a batch that is in the log. */
+    public void append(BatchHeader header, long baseOffset) {
+        if (header.producerId() == 0) {
+            return;
+        }
+        Producer producer = latest;
+        if (producer == null || producer.id != header.producerId() || producer.views != views) {
+            producer = makeLatest(header);
+        }
+        if (producer.epoch != header.producerEpoch()) {
+            producer.epoch = header.producerEpoch();
+            producer.size = 0;
+        }
+        long first = header.widenedNear(producer.nextSequence()).baseSequence();
+        producer.add(first, header.recordCount(), baseOffset, maxRanges);
+    }
+
+    /** Moves the batch's producer to the end of the table, in a form that no view shares. */
+    private Producer makeLatest(BatchHeader header) {
+        Producer producer = producers.remove(header.producerId());
+        if (producer == null) {
+            if (producers.size() == maxProducers) {
+                Iterator<Producer> leastRecent = producers.values().iterator();
+                leastRecent.next();
+                leastRecent.remove();
+            }
+            producer = new Producer(header.producerId(), views, header.producerEpoch());
+        } else if (producer.views != views) {
+            producer = producer.copy(views);
+        }
+        producers.put(header.producerId(), producer);
+        latest = producer;
+        return producer;
+    }
+}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/**
+ * What does a partition do for its clients?
+ *
+ * <p>Read {@link io.quorate.node.replication.partition.PartitionReplica} first. For writers, continue with
+ * {@link io.quorate.node.replication.partition.PartitionAppends} and {@link io.quorate.node.replication.partition.AppendQueue}; for readers,
+ * with {@link io.quorate.node.replication.partition.PartitionReads} and {@link io.quorate.node.replication.partition.LogReader}.
+ * {@link io.quorate.node.replication.partition.PartitionStateMachine} holds the replicated state.
+ */
+@NullMarked
+package io.quorate.node.replication.partition;
+
+import org.jspecify.annotations.NullMarked;

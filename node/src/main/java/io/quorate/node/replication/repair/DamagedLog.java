@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.repair;
+
+import io.quorate.logstore.Damage;
+import io.quorate.logstore.LogStore;
+import io.quorate.logstore.LostEntry;
+import io.quorate.logstore.SegmentInfo;
+import io.quorate.logstore.Snapshot;
+import io.quorate.node.api.LostRecords;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.raft.TermLimits;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.HardState;
+import io.quorate.raft.log.LogEntry;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A log in quarantine, and the changes that a repair makes to it. The methods block, so they run as {@link StoreTasks}.
+ * A change that does not fit the log throws {@link IllegalArgumentException}.
+ *
+ * @param term the newest term in which this replica may have voted or acknowledged entries
+ * @param committedIndex last index that this replica knows to be committed
+ * @param knownEnd index of the log's last entry; {@code Long.MAX_VALUE} if that is not known for certain
+ */
+record DamagedLog(GroupName name, LogStore store, long term, long committedIndex, long knownEnd) {
+    /** Empty if no damage is left. That happens if the last step repaired the log and then ran out of open files. */
+    Optional<RepairPlan> plan() {
+        store.resume();
+        return store.damage().isEmpty()
+                ? Optional.empty()
+                : Optional.of(RepairPlan.of(store, term, committedIndex, knownEnd));
+    }
+
+    /** Fills the damage. If the peer has marked entries as lost, they are lost here too: this copy is damaged. */
+    void putBack(List<LogEntry> entries) {
+        if (entries.stream().anyMatch(this::mayBeMarker)) {
+            store.replaceLost(entries);
+        } else {
+            store.repair(entries);
+        }
+    }
+
+    /** The commands of a coordinator have no records, so their marker is an empty entry. */
+    private boolean mayBeMarker(LogEntry entry) {
+        return LossMarker.isOne(entry) || name.isCoordinator() && entry.type() == EntryType.NO_OP;
+    }
+
+    /** Fills the first part of the damage; see {@link LogStore#repairPart}. */
+    void putBackPart(List<LogEntry> entries, long toIndex) {
+        adoptTermOf(entries);
+        store.repairPart(entries, toIndex);
+    }
+
+    /** Carries out {@link RepairPlan.Replace}. */
+    void replaceEnd(List<LogEntry> entries) {
+        adoptTermOf(entries);
+        store.replaceSuffix(entries);
+    }
+
+    /** Carries out {@link RepairPlan.Cut}. */
+    void cut(long fromIndex) {
+        store.cutDamage(fromIndex);
+    }
+
+    /** Carries out {@link RepairPlan.Reset}. */
+    void continueFrom(Snapshot snapshot) {
+        adoptTerm(snapshot.last().term());
+        if (snapshot.last().term() > term) {
+            store.resetTo(snapshot);
+        } else if (!store.beginBehind(snapshot)) {
+            store.resetDamagedTo(snapshot);
+        }
+    }
+
+    /**
+     * Replaces the damaged entries with markers at the same indexes. Only if {@link LossCheck} allows it.
+     *
+     * @param hasWholePeer whether a replica with an intact log answers. It has not been compared with a log whose end
+     *     is unknown, so it may have the damaged entries. Only that end is given up then
+     */
+    LostRecords giveUp(Damage damage, boolean hasWholePeer) {
+        List<LostEntry> lost = List.of();
+        if (damage.isOpenEnded() && hasWholePeer) {
+            store.losses().giveUpEnd();
+        } else {
+            lost = store.losses().giveUp(LossMarker::inPlaceOf);
+        }
+        if (lost.isEmpty()) {
+            List<SegmentInfo> segments = store.segments();
+            long end = segments.get(segments.size() - 1).nextOffset();
+            return new LostRecords(end, end);
+        }
+        LostEntry last = lost.get(lost.size() - 1);
+        return new LostRecords(lost.get(0).baseOffset(), last.baseOffset() + last.recordCount());
+    }
+
+    /** Enters the term of the last entry without a vote. That is safe: this member has not voted in a newer term. */
+    private void adoptTermOf(List<LogEntry> entries) {
+        adoptTerm(entries.get(entries.size() - 1).term());
+    }
+
+    private void adoptTerm(long newest) {
+        if (!TermLimits.isPlausible(newest, store.hardState().term())) {
+            throw new IllegalArgumentException("entries of term " + newest + ", which is too far above term "
+                    + store.hardState().term());
+        }
+        if (newest > store.hardState().term()) {
+            store.putHardState(new HardState(newest, Optional.empty()));
+        }
+    }
+}

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.repair;
+
+import io.quorate.logstore.Scrub;
+import io.quorate.logstore.ScrubStep;
+import io.quorate.logstore.StorageException;
+import io.quorate.node.api.ClusterView.ScrubView;
+import io.quorate.node.replication.disk.DiskWatch;
+import io.quorate.node.replication.disk.GroupCommit;
+import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.seam.EventLoop;
+import io.quorate.node.seam.GuardedLoop;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the sealed segments of all logs of a node at intervals. This finds damage while the peers still have good
+ * copies (promise P8).
+ *
+ * <p>A pass reads one log after the other, in small steps at the rate of {@link ScrubPace}. A step waits for a limited
+ * time while the disk is busy with flushes. Event loop only; the background thread reads.
+ */
+public final class Scrubber {
+    /** Delay of the first pass, so that it does not slow down the start of the node. */
+    static final long FIRST_PASS_MILLIS = 60_000;
+
+    /** How long a step waits before it checks again whether the disk is busy. */
+    private static final long BUSY_NANOS = 5_000_000;
+    /** How many times in a row a step waits for a busy disk. */
+    private static final int MAX_YIELDS = 20;
+
+    private static final long NANOS_PER_MILLI = 1_000_000;
+
+    private final GuardedLoop loop;
+    private final Executor backgroundExecutor;
+    private final DiskWatch disk;
+    private final GroupCommit flushes;
+    private final ReplicaObserver observer;
+    private final ScrubPace pace;
+    private final Supplier<List<Replica>> replicas;
+    private final ScrubSettings settings;
+    private final ArrayDeque<Replica> toDo = new ArrayDeque<>();
+    private EventLoop.Timer timer = () -> {};
+
+    /** The scrub of the first log in {@link #toDo}; null before its first step. */
+    private @Nullable Scrub scrub;
+
+    private long beganNanos;
+    private long passBytes;
+    private int passLogs;
+    private int passLogsInAll;
+    private long endedNanos;
+    private long lastTookNanos;
+    private long lastBytes;
+    private boolean hasEnded;
+    private int yielded;
+    private boolean stopped;
+
+    /** @param replicas the running replicas; asked at the start of each pass */
+    public Scrubber(
+            GuardedLoop loop,
+            Executor backgroundExecutor,
+            DiskWatch disk,
+            GroupCommit flushes,
+            ReplicaObserver observer,
+            ScrubPace pace,
+            Supplier<List<Replica>> replicas,
+            ScrubSettings settings) {
+        this.loop = loop;
+        this.backgroundExecutor = backgroundExecutor;
+        this.disk = disk;
+        this.flushes = flushes;
+        this.observer = observer;
+        this.pace = pace;
+        this.replicas = replicas;
+        this.settings = settings;
+    }
+
+    public void start() {
+        if (settings.isOn()) {
+            after(Math.min(settings.intervalMillis(), FIRST_PASS_MILLIS) * NANOS_PER_MILLI, this::beginPass);
+        }
+    }
+
+    public void stop() {
+        stopped = true;
+        timer.cancel();
+    }
+
+    /** The progress of the current pass and the figures of the last one. */
+    public ScrubView view() {
+        long sinceEnd = loop.clock().nanoTime() - endedNanos;
+        return new ScrubView(
+                settings.isOn(),
+                !toDo.isEmpty(),
+                toDo.isEmpty() ? 0 : passLogsInAll - toDo.size(),
+                toDo.isEmpty() ? 0 : passLogsInAll,
+                toDo.isEmpty() ? 0 : passBytes,
+                hasEnded ? OptionalLong.of(sinceEnd / NANOS_PER_MILLI) : OptionalLong.empty(),
+                lastTookNanos / NANOS_PER_MILLI,
+                lastBytes);
+    }
+
+    private void after(long nanos, Runnable task) {
+        if (!stopped) {
+            timer = loop.schedule(nanos, task);
+        }
+    }
+
+    private void beginPass() {
+        beganNanos = loop.clock().nanoTime();
+        passBytes = 0;
+
+        List<Replica> all = replicas.get();
+        // A log without a sealed segment is done at once.
+        all.stream().filter(replica -> replica.store().segments().size() > 1).forEach(toDo::add);
+        passLogsInAll = all.size();
+        passLogs = all.size() - toDo.size();
+        nextLog();
+    }
+
+    private void nextLog() {
+        scrub = null;
+        Replica next = toDo.peek();
+        if (next == null) {
+            endPass();
+        } else {
+            step();
+        }
+    }
+
+    private void endPass() {
+        endedNanos = loop.clock().nanoTime();
+        long tookNanos = endedNanos - beganNanos;
+        hasEnded = true;
+        lastTookNanos = tookNanos;
+        lastBytes = passBytes;
+        observer.onScrubbed(passLogs, passBytes, tookNanos);
+        after(Math.max(NANOS_PER_MILLI, settings.intervalMillis() * NANOS_PER_MILLI - tookNanos), this::beginPass);
+    }
+
+    private void step() {
+        Replica replica = toDo.getFirst();
+        if (!replica.isRunning() || replica.isBeingReplaced()) {
+            toDo.poll();
+            after(NANOS_PER_MILLI, this::nextLog);
+        } else if (isDiskBusy() && yielded < MAX_YIELDS) {
+            yielded++;
+            after(BUSY_NANOS, this::step);
+        } else {
+            yielded = 0;
+            if (scrub == null) {
+                scrub = replica.store().newScrub();
+                passLogs++;
+            }
+            Scrub current = scrub;
+            replica.access()
+                    .offload(
+                            backgroundExecutor,
+                            log -> current.step(ScrubPace.STEP_BYTES),
+                            done -> onStep(replica, done),
+                            fault -> onFault(replica, fault));
+        }
+    }
+
+    private boolean isDiskBusy() {
+        return disk.isStalled() || flushes.isRunning();
+    }
+
+    private void onStep(Replica replica, ScrubStep step) {
+        passBytes += step.bytes();
+        long pauseNanos = pace.read(step.bytes());
+        observer.onScrubStep(replica.name().groupId(), step.bytes());
+        replica.checkForDamage();
+        step.verified().ifPresent(replica::onVerified);
+        if (step.passDone()) {
+            toDo.poll();
+            after(NANOS_PER_MILLI, this::nextLog);
+        } else {
+            after(pauseNanos, this::step);
+        }
+    }
+
+    /** The replica handles the fault. The pass continues with the next log. */
+    private void onFault(Replica replica, StorageException fault) {
+        replica.onReadFailed(fault);
+        toDo.poll();
+        after(NANOS_PER_MILLI, this::nextLog);
+    }
+}

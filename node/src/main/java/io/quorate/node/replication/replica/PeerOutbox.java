@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.replica;
+
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.seam.Transport;
+import io.quorate.raft.Envelope;
+import io.quorate.raft.log.NodeId;
+import java.util.ArrayDeque;
+import java.util.List;
+
+/**
+ * Sends a member's messages to the other members. A message that depends on a write is held until that write is
+ * durable. Event loop only.
+ */
+final class PeerOutbox {
+    private record Held(long sequence, List<Envelope> envelopes) {}
+
+    private final Transport transport;
+    private final long groupId;
+    private final ArrayDeque<Held> held = new ArrayDeque<>(1);
+    private final int tenure;
+    private long persistedSequence;
+
+    PeerOutbox(Transport transport, GroupName name, NodeId self) {
+        this.transport = transport;
+        this.groupId = name.groupId();
+        this.tenure = MemberId.tenure(self);
+    }
+
+    void send(List<Envelope> envelopes) {
+        for (int i = 0; i < envelopes.size(); i++) {
+            Envelope envelope = envelopes.get(i);
+            transport.send(
+                    MemberId.node(envelope.to()),
+                    new PeerMessage.ForGroup(groupId, tenure, MemberId.tenure(envelope.to()), envelope.message()));
+        }
+    }
+
+    /** Sends the messages once the persist with this sequence is durable. */
+    void sendAfter(long sequence, List<Envelope> envelopes) {
+        if (envelopes.isEmpty()) {
+            return;
+        }
+        if (sequence <= persistedSequence) {
+            send(envelopes);
+        } else {
+            held.add(new Held(sequence, envelopes));
+        }
+    }
+
+    /** Notes that all persists up to this sequence are durable. */
+    void persisted(long sequence) {
+        persistedSequence = sequence;
+    }
+
+    /** Sends the held messages whose persists are durable. */
+    void release() {
+        while (!held.isEmpty() && held.peek().sequence() <= persistedSequence) {
+            send(held.poll().envelopes());
+        }
+    }
+
+    /** Sends the held messages up to this sequence that depend only on term and vote, not on entries. */
+    void releaseVotes(long sequence) {
+        for (int left = held.size(); left > 0; left--) {
+            Held next = held.poll();
+            boolean isDurable = next.sequence() <= sequence;
+            List<Envelope> rest = next.envelopes().stream()
+                    .filter(envelope -> !isDurable || envelope.message().vouchesForEntries())
+                    .toList();
+            if (isDurable) {
+                send(next.envelopes().stream()
+                        .filter(envelope -> !envelope.message().vouchesForEntries())
+                        .toList());
+            }
+            if (!rest.isEmpty()) {
+                held.add(new Held(next.sequence(), rest));
+            }
+        }
+    }
+
+    /** Drops all held messages. */
+    void discard() {
+        held.clear();
+    }
+}

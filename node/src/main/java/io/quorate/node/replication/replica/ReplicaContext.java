@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.replica;
+
+import io.quorate.node.feature.Features;
+import io.quorate.node.replication.disk.DiskWatch;
+import io.quorate.node.replication.disk.ReadTurns;
+import io.quorate.node.replication.group.LeaderLocator;
+import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.seam.GuardedLoop;
+import io.quorate.node.seam.Transport;
+import io.quorate.node.time.ClusterClock;
+import io.quorate.raft.RaftConfig;
+import io.quorate.raft.log.NodeId;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * The services that all replicas of a node share. Only classes that assemble a replica keep all of them.
+ *
+ * @param self this node
+ * @param loop runs the replicas
+ * @param time the cluster's time; replicas never read the wall clock
+ * @param raft the limits of every group
+ * @param turns drains the replicas
+ * @param disk tells whether the disk is fit for a leader
+ * @param transport sends messages to other nodes
+ * @param readExecutor reads entries that are not in memory
+ * @param backgroundExecutor saves snapshots, repairs and scrubs
+ * @param locator knows the leader of each group
+ * @param budget limits the appends under way
+ * @param tails limits the entries in memory
+ * @param snapshots limits the snapshots that are being sent to followers
+ * @param repairs repairs damaged logs
+ * @param observer gets the events of the replicas
+ * @param features the formats that all nodes understand, and that may therefore be stored and sent
+ * @param readTurns limits how many readers use the disk at once
+ */
+public record ReplicaContext(
+        NodeId self,
+        GuardedLoop loop,
+        ClusterClock time,
+        RaftConfig raft,
+        TurnScheduler turns,
+        DiskWatch disk,
+        Transport transport,
+        Executor readExecutor,
+        Executor backgroundExecutor,
+        LeaderLocator locator,
+        InflightBudget budget,
+        TailBudget tails,
+        SnapshotBudget snapshots,
+        RepairDesk.Maker repairs,
+        ReplicaObserver observer,
+        Features features,
+        ReadTurns readTurns) {
+    /** A context without features and with the reader limit for batches of 1 MiB, for the warm-up and for tests. */
+    public ReplicaContext(
+            NodeId self,
+            GuardedLoop loop,
+            ClusterClock time,
+            RaftConfig raft,
+            TurnScheduler turns,
+            DiskWatch disk,
+            Transport transport,
+            Executor readExecutor,
+            Executor backgroundExecutor,
+            LeaderLocator locator,
+            InflightBudget budget,
+            TailBudget tails,
+            SnapshotBudget snapshots,
+            RepairDesk.Maker repairs,
+            ReplicaObserver observer) {
+        this(
+                self,
+                loop,
+                time,
+                raft,
+                turns,
+                disk,
+                transport,
+                readExecutor,
+                backgroundExecutor,
+                locator,
+                budget,
+                tails,
+                snapshots,
+                repairs,
+                observer,
+                Features.NONE,
+                new ReadTurns(1 << 20));
+    }
+
+    /** A copy for one replica. Its loop reports bugs to {@code onBug} instead of stopping the node. */
+    ReplicaContext ofReplica(Consumer<Throwable> onBug) {
+        return new ReplicaContext(
+                self,
+                loop.ofPart(onBug),
+                time,
+                raft,
+                turns,
+                disk,
+                transport,
+                readExecutor,
+                backgroundExecutor,
+                locator,
+                budget,
+                tails,
+                snapshots,
+                repairs,
+                observer,
+                features,
+                readTurns);
+    }
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.replica;
+
+/** Tells the owner of a replica about its progress, leadership and failure. Called on the event loop. */
+public interface ReplicaListener {
+    /** The state machine has applied one or more entries. */
+    void onApplied(long appliedIndex);
+
+    /** The state machine was restored from another replica's snapshot. The log continues after that snapshot. */
+    void onRestored();
+
+    /**
+     * The log was repaired, and the state machine keeps its state. The log may now start later, after a snapshot of
+     * another replica.
+     */
+    default void onRepaired() {}
+
+    /** This member leads {@code term}. The state machine may not have applied the whole log yet. */
+    void onLeading(long term);
+
+    /** This member led {@code term} and does not any more. */
+    void onLeadershipLost(long term);
+
+    /** A new leader has become known, or a hand-over was aborted. */
+    default void onLeaderSettled() {}
+
+    /** True after a writer was redirected to a new leader, until a record from that leader has been applied here. */
+    default boolean hasRedirectedWriters() {
+        return false;
+    }
+
+    /** The replica has failed, or is in quarantine until it is repaired. It neither votes nor serves clients. */
+    void onFailed();
+}

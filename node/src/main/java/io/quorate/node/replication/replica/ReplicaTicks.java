@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.replica;
+
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.raft.RaftConfig;
+import io.quorate.raft.RaftCore;
+import io.quorate.raft.log.NodeId;
+import java.util.function.Predicate;
+
+/**
+ * Decides which ticks of {@link TickedReplicas} one replica counts, and when. Event loop only.
+ *
+ * <pre>
+ *   ticked ──the group becomes idle──► idle ──an input wakes the core──► ticked
+ *   ticked ──too many campaigns in this tick──► queued ──its turn, or no campaign is due any more──► ticked
+ * </pre>
+ */
+final class ReplicaTicks {
+    private final Replica replica;
+    private final TickedReplicas all;
+    private final RaftConfig config;
+    private final boolean isRegistry;
+
+    /** Whether the replica gets ticks. */
+    private boolean ticked;
+
+    /** Whether the replica gets no ticks because it waits for its turn to campaign. */
+    private boolean queued;
+
+    /** True on a crowded node, until the election timer first runs out. */
+    private boolean callsLeaderFirst = true;
+
+    /** This many ticks may be put off, and then counted together. Each visit of the core misses the processor's caches. */
+    private int deferrableTicks;
+
+    private int deferredTicks;
+
+    /** The last tick that the core has counted, or knows to be left out. */
+    private long lastTick;
+
+    ReplicaTicks(Replica replica, TickedReplicas all, RaftConfig config, boolean isRegistry) {
+        this.replica = replica;
+        this.all = all;
+        this.config = config;
+        this.isRegistry = isRegistry;
+    }
+
+    Replica replica() {
+        return replica;
+    }
+
+    long groupId() {
+        return replica.name().groupId();
+    }
+
+    boolean isTicked() {
+        return ticked;
+    }
+
+    boolean isRegistry() {
+        return isRegistry;
+    }
+
+    int crowdLimit() {
+        return config.crowdLimit();
+    }
+
+    /**
+     * Counts a tick. Returns true if the replica needs the next one too.
+     *
+     * @param number rises with each tick. A tick that was counted twice would break the leases of leaders
+     */
+    boolean count(long number, boolean crowded) {
+        if (number <= lastTick) {
+            throw new IllegalStateException(replica.name() + ": got tick " + number + " after tick " + lastTick);
+        }
+        restUntil(number - 1);
+        lastTick = number;
+        RaftCore core = replica.core();
+        core.setCrowded(crowded);
+        callsLeaderFirst &= crowded;
+        if (replica.isRunning()) {
+            replica.run(this::countWithDeferred);
+        }
+        deferredTicks = 0;
+        boolean steady = crowded && core.leader().isPresent() && !core.isAboutToCampaign();
+        deferrableTicks = steady && config.hasTimeToSpare() ? config.heartbeatTicks() - 1 : 0;
+        ticked = replica.isRunning() && !core.isQuiescent();
+        return ticked;
+    }
+
+    /** A deferred tick never begins a campaign, because {@link TickedReplicas} has not admitted one. */
+    private void countWithDeferred() {
+        RaftCore core = replica.core();
+        if (callsLeaderFirst && core.isAboutToCampaign()) {
+            callsLeaderFirst = false;
+            preferCallingTheLeader();
+        }
+        replica.tick();
+        for (int i = 0; i < deferredTicks && !core.isAboutToCampaign(); i++) {
+            replica.tick();
+        }
+    }
+
+    /** The group of a replica that has just started usually has a leader, which other nodes have announced by now. */
+    private void preferCallingTheLeader() {
+        replica.context().locator().leaderOf(replica.name()).ifPresent(node -> replica.membersOn(node)
+                .forEach(replica.core()::callInsteadOfCampaign));
+    }
+
+    /** Puts this tick off, if that is allowed. Returns whether it was. */
+    boolean defers(long number) {
+        if (deferredTicks >= deferrableTicks || number != lastTick + 1) {
+            return false;
+        }
+        lastTick = number;
+        deferredTicks++;
+        return true;
+    }
+
+    /** Whether the next tick begins a campaign that may be put off. All groups need the registry, so it never waits. */
+    boolean wantsToCampaign() {
+        return replica.isRunning() && replica.core().isAboutToCampaign() && !isRegistry;
+    }
+
+    /** Notes that the replica waits for its turn to campaign, or that the turn has come. */
+    void setQueued(boolean queued) {
+        this.queued = queued;
+        ticked = !queued;
+    }
+
+    /** Call after each input: it may have woken the core, or made its campaign needless. */
+    void resumeIfNeeded() {
+        if (!ticked && replica.isRunning()) {
+            RaftCore core = replica.core();
+            if (queued ? !core.isAboutToCampaign() : !core.isQuiescent()) {
+                start();
+            }
+        }
+    }
+
+    /** A replica that was quarantined and repaired between two ticks still gets ticks, and must not be added twice. */
+    void start() {
+        if (!ticked) {
+            ticked = true;
+            queued = false;
+            all.add(this);
+        }
+    }
+
+    void stop() {
+        all.remove(this);
+    }
+
+    /** A peer may be gone, so the core needs the exact time. */
+    void onPeerLost() {
+        restUntil(all.lastTick());
+        deferrableTicks = 0;
+    }
+
+    /** Wakes an idle leader if a follower that it misses could answer. Otherwise that follower's silence grows. */
+    void lookForAbsentFollowers(Predicate<NodeId> isUp) {
+        restUntil(all.lastTick());
+        if (replica.core().absentFollowers().stream().map(MemberId::node).anyMatch(isUp)) {
+            replica.wake();
+        }
+    }
+
+    private void restUntil(long tick) {
+        if (tick > lastTick) {
+            replica.core().rested((int) Math.min(Integer.MAX_VALUE, tick - lastTick));
+            lastTick = tick;
+        }
+    }
+}

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.replica;
+
+import io.quorate.logstore.SegmentInfo;
+import io.quorate.logstore.ShortageException;
+import io.quorate.node.replication.disk.GroupCommit;
+import io.quorate.node.replication.group.StateMachine;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/** Frees the disk space of trimmed entries: seals segments early, and deletes old ones. Event loop only. */
+public final class SegmentUpkeep {
+    private final Executor readExecutor;
+    private final GroupCommit flushes;
+    private final Replica replica;
+    private final StateMachine machine;
+    private final Applier applier;
+    private final SnapshotTaker snapshots;
+
+    /** Entries before this one are about to be deleted; 0 if none are. */
+    private long trimmingTo;
+
+    SegmentUpkeep(
+            Executor readExecutor,
+            GroupCommit flushes,
+            Replica replica,
+            StateMachine machine,
+            Applier applier,
+            SnapshotTaker snapshots) {
+        this.readExecutor = readExecutor;
+        this.flushes = flushes;
+        this.replica = replica;
+        this.machine = machine;
+        this.applier = applier;
+        this.snapshots = snapshots;
+    }
+
+    /** Entries before this index are deleted, or about to be. */
+    long firstReadableIndex() {
+        return Math.max(replica.store().firstIndex(), trimmingTo);
+    }
+
+    /** Cluster time of the first records in the segment of the last applied entry; 0 if it has none. */
+    public long recordsSinceMillis() {
+        return applier.recordsSinceMillis();
+    }
+
+    /**
+     * Seals the active segment early if it has entries, because only sealed segments are trimmed. Returns at once;
+     * {@link LogStore#segments} shows the result. It costs a flush and a snapshot, so call it only if there are records
+     * to trim.
+     */
+    public void sealSegment() {
+        if (replica.isRunning() && replica.access().isOpen()) {
+            flushes.seal(replica);
+            flushes.kick();
+        }
+    }
+
+    /**
+     * Takes a snapshot now if no records are kept. A trim needs two snapshots that cover the deleted entries. In a
+     * partition without writers no segment ends, so the second snapshot would never come.
+     */
+    public void takeSnapshotOfNoRecords() {
+        if (replica.isRunning() && machine.lowWatermark() == machine.nextOffset()) {
+            applier.takeSnapshot();
+        }
+    }
+
+    /**
+     * Deletes the first segment if all of it is before {@code keepFromIndex}, below the low-water mark and covered by
+     * snapshots. One call at a time, and not while the log is being replaced.
+     *
+     * @param onDone gets true if a segment was deleted
+     */
+    void trim(long keepFromIndex, Consumer<Boolean> onDone) {
+        long to = Math.min(keepFromIndex, snapshots.newestSaved() + 1);
+        long lowWatermark = machine.lowWatermark();
+        trimmingTo = Math.min(to, firstKeptByTrim());
+        replica.access()
+                .offload(
+                        readExecutor,
+                        log -> log.trimPrefix(to, lowWatermark),
+                        deleted -> {
+                            trimmingTo = 0;
+                            if (deleted) {
+                                onTrimmed();
+                            }
+                            onDone.accept(deleted);
+                        },
+                        fault -> {
+                            trimmingTo = 0;
+                            onDone.accept(false);
+                            if (!(fault instanceof ShortageException)) {
+                                replica.onStorageFailed(fault);
+                            }
+                        });
+    }
+
+    /** A trim deletes one segment at most. Peers must not be told that later entries are gone too. */
+    private long firstKeptByTrim() {
+        List<SegmentInfo> segments = replica.store().segments();
+        // A single segment may fill up and be sealed before the trim runs.
+        return segments.size() > 1 ? segments.get(1).baseIndex() : Long.MAX_VALUE;
+    }
+
+    private void onTrimmed() {
+        if (replica.isRunning() && replica.access().isOpen()) {
+            replica.core().prefixTrimmed(replica.store().firstIndex());
+            replica.markDirty();
+        }
+    }
+}

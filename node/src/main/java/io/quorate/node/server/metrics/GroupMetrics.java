@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server.metrics;
+
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.quorate.node.api.GroupOffsets;
+import io.quorate.node.replication.group.ReplicaObserver.GroupGauge;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+
+/** Computes the gauges of the consumer groups that a node coordinates. */
+final class GroupMetrics {
+    /** This many groups, the first by name, get their own label. The others share one. */
+    static final int MAX_GROUPS = 500;
+
+    /** The same for the pairs of a group and a topic. */
+    static final int MAX_GROUP_TOPICS = 2_000;
+
+    private GroupMetrics() {}
+
+    static List<MetricSnapshot> of(List<GroupGauge> groups) {
+        Map<Labels, Double> members = new TreeMap<>();
+        Map<Labels, Double> lag = new TreeMap<>();
+        Labels others = Labels.of("group", ViewMetrics.OTHER_TOPICS);
+        members.put(others, 0.0);
+        lag.put(others, 0.0);
+        Map<Labels, Double> topicLag = new TreeMap<>();
+        Labels otherTopics = others.add("topic", ViewMetrics.OTHER_TOPICS);
+        topicLag.put(otherTopics, 0.0);
+        int pairs = 0;
+        for (GroupGauge group :
+                groups.stream().sorted(Comparator.comparing(GroupGauge::name)).toList()) {
+            Labels labels = members.size() <= MAX_GROUPS ? Labels.of("group", group.name()) : others;
+            members.merge(labels, (double) group.members(), Double::sum);
+            GroupOffsets.sumOfLags(group.lagByTopic().values())
+                    .ifPresent(records -> lag.merge(labels, (double) records, Double::sum));
+            for (Map.Entry<String, OptionalLong> topic : group.lagByTopic().entrySet()) {
+                pairs++;
+                Labels pair = pairs <= MAX_GROUP_TOPICS
+                        ? Labels.of("group", group.name(), "topic", topic.getKey())
+                        : otherTopics;
+                topic.getValue().ifPresent(records -> topicLag.merge(pair, (double) records, Double::sum));
+            }
+        }
+        return List.of(
+                ViewMetrics.gauge(
+                        "quorate_groups", "Consumer groups that this node coordinates.", Map.of(Labels.EMPTY, (double)
+                                groups.size())),
+                ViewMetrics.gauge(
+                        "quorate_group_members", "Members of a consumer group that this node coordinates.", members),
+                ViewMetrics.gauge(
+                        "quorate_group_lag_records",
+                        "Kept records that a consumer group has not committed; absent while a partition has no leader.",
+                        lag),
+                ViewMetrics.gauge(
+                        "quorate_group_topic_lag_records", "The lag of a consumer group in one topic.", topicLag));
+    }
+}

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server.metrics;
+
+import static io.quorate.node.server.metrics.ViewMetrics.gauge;
+
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.quorate.node.api.ClusterView;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/** Computes the metrics about exposure, TLS, rights and the audit log from a node's view. */
+final class SecurityMetrics {
+    private SecurityMetrics() {}
+
+    static List<MetricSnapshot> of(ClusterView.SecurityView security) {
+        ClusterView.PortsView ports = security.ports();
+        String mode = security.mode()
+                .map(known -> known.name().toLowerCase(Locale.ROOT))
+                .orElse("unknown");
+        Map<Labels, Double> exposed = new TreeMap<>();
+        exposed.put(Labels.of("without", "tls"), ports.exposedWithoutTls() ? 1.0 : 0.0);
+        exposed.put(Labels.of("without", "login"), security.exposedWithoutLogin() ? 1.0 : 0.0);
+        Map<Labels, Double> connections = new TreeMap<>();
+        connections.put(Labels.of("transport", "plain"), (double) ports.plainConnections());
+        connections.put(Labels.of("transport", "tls"), (double) ports.tlsConnections());
+        return List.of(
+                gauge(
+                        "quorate_security_info",
+                        "Always 1; the labels say how this node is protected.",
+                        Map.of(
+                                Labels.of(
+                                        "mode", mode, "tls_mode", ports.tlsMode(), "tls_provider", ports.tlsProvider()),
+                                1.0)),
+                gauge("quorate_exposed", "1 if this node listens beyond loopback without that protection.", exposed),
+                single(
+                        "quorate_security_stale",
+                        "1 while this node refuses clients, because its users and rights may be out of date.",
+                        security.stale() ? 1 : 0),
+                single(
+                        "quorate_security_revision",
+                        "Changes of users, rights and quotas that this node has applied.",
+                        security.revision()),
+                gauge("quorate_connections", "Open gRPC connections to this node.", connections),
+                counter(
+                        "quorate_connections_refused",
+                        "Connections that this node closed at once.",
+                        ports.refusedConnections()),
+                counter(
+                        "quorate_plain_text_uses",
+                        "gRPC connections and HTTP requests that this node has taken in plain text though it has TLS.",
+                        ports.plainTextUses()),
+                counter("quorate_tls_handshakes_failed", "TLS handshakes that failed.", ports.failedHandshakes()),
+                single(
+                        "quorate_tls_certificate_expiry_timestamp_seconds",
+                        "When this node's certificate or its authority expires; 0 without TLS.",
+                        TimeUnit.MILLISECONDS.toSeconds(
+                                ports.certificateExpiresMillis().orElse(0))),
+                single(
+                        "quorate_tls_reload_failed",
+                        "1 while changed TLS files cannot be used.",
+                        ports.tlsTrouble().isEmpty() ? 0 : 1),
+                single(
+                        "quorate_audit_waiting_events",
+                        "Audit events that this node has not stored yet.",
+                        security.auditWaiting()),
+                counter(
+                        "quorate_audit_dropped_events",
+                        "Audit events that did not fit into this node's queue.",
+                        security.auditDropped()));
+    }
+
+    private static MetricSnapshot single(String name, String help, long value) {
+        return gauge(name, help, Map.of(Labels.EMPTY, (double) value));
+    }
+
+    private static MetricSnapshot counter(String name, String help, long value) {
+        return CounterSnapshot.builder()
+                .name(name)
+                .help(help)
+                .dataPoint(CounterSnapshot.CounterDataPointSnapshot.builder()
+                        .value((double) value)
+                        .build())
+                .build();
+    }
+}

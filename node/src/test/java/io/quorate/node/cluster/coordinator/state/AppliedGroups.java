@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.replication.group.StateMachine;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.GroupSnapshot;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
+import java.util.List;
+
+/** A state machine to which a test applies commands. After each one it goes on from its own snapshot, if asked to. */
+final class AppliedGroups {
+    static final String GROUP = "billing";
+    static final long NOW = 1_700_000_000_000L;
+
+    private final GroupStateMachine machine = new GroupStateMachine((entry, outcome) -> this.results = outcome);
+    private final boolean restarts;
+    private List<Result<Effect>> results = List.of();
+    private long index;
+
+    AppliedGroups(boolean restarts) {
+        this.restarts = restarts;
+    }
+
+    static Member.Profile profile(String id, String instance) {
+        return new Member.Profile(id, instance, "host", List.of("orders"), 10_000, 60_000);
+    }
+
+    static Command commit(String member, long sequence, long partition, long offset, long generation) {
+        return new Command.Commit(
+                GROUP, member, sequence, List.of(new Command.NewOffset(partition, offset, generation, "")));
+    }
+
+    static Payload entryOf(List<Command> commands) {
+        return CommandCodec.entry(
+                true, commands.stream().map(CommandCodec::encode).toList());
+    }
+
+    List<Result<Effect>> apply(Payload entry) {
+        index++;
+        machine.apply(new LogEntry(new EntryId(1, index), EntryType.COMMAND, 0, 0, NOW + index, entry));
+        if (restarts) {
+            restore(snapshot());
+        }
+        return results;
+    }
+
+    Effect accepts(Command command) {
+        Result<Effect> result = apply(entryOf(List.of(command))).get(0);
+        assertInstanceOf(Result.Ok.class, result, result::toString);
+        return ((Result.Ok<Effect>) result).value();
+    }
+
+    /** Also checks that the refused command has changed nothing. */
+    Refusal refuses(Reason reason, Command command) {
+        Payload before = snapshot();
+        Result<Effect> result = apply(entryOf(List.of(command))).get(0);
+        assertTrue(result.isRefusedAs(reason), result::toString);
+        assertEquals(before, snapshot());
+        return ((Result.Refused<Effect>) result).refusal();
+    }
+
+    void leave(String member, Command.Cause cause) {
+        accepts(new Command.Leave(GROUP, member, 0, cause));
+    }
+
+    Group group() {
+        return machine.group(GROUP).orElseThrow();
+    }
+
+    List<Command> restatement() {
+        return machine.restatement();
+    }
+
+    StateMachine.Frozen freeze() {
+        return machine.freeze();
+    }
+
+    Payload snapshot() {
+        return freeze().encode();
+    }
+
+    void restore(Payload state) {
+        machine.restore(new GroupSnapshot(new EntryId(1, 1), 0, state, Payload.EMPTY));
+    }
+}

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator.state;
+
+import static io.quorate.node.cluster.coordinator.state.AppliedGroups.GROUP;
+import static io.quorate.node.cluster.coordinator.state.AppliedGroups.entryOf;
+import static io.quorate.node.cluster.coordinator.state.AppliedGroups.profile;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.node.cluster.coordinator.state.Command.Cause;
+import io.quorate.node.cluster.coordinator.state.Command.Grant;
+import io.quorate.node.cluster.coordinator.state.Command.NewOffset;
+import io.quorate.node.replication.group.StateMachine;
+import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.raft.log.Payload;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("The entries and snapshots of a coordinator")
+class StoredGroupsTest {
+    /** The commands with the codes 1 to 13. They leave members, owners, offsets and a classic round behind. */
+    private static final List<Command> COMMANDS = List.of(
+            new Command.Reset("gone", List.of(new NewOffset(1, 2, 0, ""))),
+            new Command.Touch("gone"),
+            new Command.Expire("gone", 5),
+            new Command.Delete("gone", 2),
+            new Command.Join(GROUP, profile("a", "pod-1")),
+            new Command.Join(GROUP, profile("b", "pod-2")),
+            new Command.Assign(GROUP, 5, List.of(new Grant(1, "a"), new Grant(2, "a"), new Grant(300, "b")), List.of()),
+            new Command.Commit(GROUP, "a", 4, List.of(new NewOffset(1, Long.MAX_VALUE, 6, "zwölf"))),
+            new Command.Assign(GROUP, 6, List.of(), List.of(1L, 2L)),
+            new Command.Release(GROUP, "a", 7, List.of(2L)),
+            new Command.Forget(GROUP, List.of(9L)),
+            new Command.Leave(GROUP, "b", 5, Cause.RESTARTS),
+            new Command.Join(GROUP, profile("c", "pod-1")),
+            new Command.ClassicJoin(
+                    "classic",
+                    profile("k", ""),
+                    false,
+                    "consumer",
+                    List.of(new Round.Protocol("range", Payload.utf8("in")))),
+            new Command.ClassicBegin("classic", 3),
+            new Command.ClassicSync("classic", "k", 4, List.of(new Command.Share("k", Payload.utf8("out")))));
+
+    private final AppliedGroups state = new AppliedGroups(false);
+
+    private static Payload fixture(String name) throws IOException {
+        String hex = Files.readString(Path.of("src/test/resources/coordinator", name + ".hex"));
+        return Payload.wrap(HexFormat.of().parseHex(hex.replaceAll("\\s", "")));
+    }
+
+    @Test
+    @DisplayName("of version 1 keep their bytes and their meaning")
+    void versionOne() throws IOException {
+        assertEquals(fixture("entry-1"), entryOf(COMMANDS));
+        assertEquals(COMMANDS, CommandCodec.decode(fixture("entry-1")).commands());
+        state.apply(fixture("entry-1"));
+        assertEquals(fixture("snapshot-1"), state.snapshot());
+
+        state.restore(fixture("snapshot-1"));
+
+        assertEquals(fixture("snapshot-1"), state.snapshot());
+        assertEquals(new Group.Ownership("a", 6, 7), state.group().owners().get(1L));
+        assertEquals(
+                new Group.StoredOffset(Long.MAX_VALUE, "zwölf", AppliedGroups.NOW + 1, 6, 4),
+                state.group().offsets().get(1L));
+    }
+
+    @Test
+    @DisplayName("keep the bytes of the commands that rejoin, restate and retain")
+    void rejoinRestateRetain() throws IOException {
+        List<Command> commands = List.of(
+                new Command.Join(GROUP, profile("c", "pod-1"), List.of("a", "b")),
+                new Command.Restate(GROUP, Payload.utf8("state")),
+                new Command.Retain(List.of(GROUP, "classic"), 300));
+        Payload stored = fixture("entry-1-codes-14-to-16");
+
+        assertEquals(stored, entryOf(commands));
+        assertEquals(commands, CommandCodec.decode(stored).commands());
+    }
+
+    @Test
+    @DisplayName("keep the bytes of the commands that reset and delete the offsets of topics")
+    void offsetsByTopic() throws IOException {
+        List<Command> commands = List.of(
+                new Command.Reset("g", List.of(new NewOffset(1, 2, 3, "")), List.of("t")),
+                new Command.DeleteOffsets("g", 4, List.of("t"), List.of(1L, 300L)));
+        Payload stored = fixture("entry-1-codes-17-and-18");
+
+        assertEquals(stored, entryOf(commands));
+        assertEquals(commands, CommandCodec.decode(stored).commands());
+    }
+
+    @Test
+    @DisplayName("are refused as a whole if they are cut off or of a newer version")
+    void unreadable() {
+        Payload empty = state.snapshot();
+        byte[] entry = entryOf(COMMANDS).toByteArray();
+        for (int size = 0; size < entry.length; size++) {
+            Payload cut = Payload.wrap(entry, 0, size);
+            assertThrows(UnreadableLogException.class, () -> state.apply(cut));
+        }
+        entry[0]++;
+        assertThrows(UnreadableLogException.class, () -> state.apply(Payload.wrap(entry)));
+        assertEquals(empty, state.snapshot());
+
+        byte[] snapshot = empty.toByteArray();
+        snapshot[0]++;
+        assertThrows(UnreadableLogException.class, () -> state.restore(Payload.wrap(snapshot)));
+    }
+
+    @Test
+    @DisplayName("are not touched by commands after the state was frozen")
+    void frozen() {
+        state.apply(entryOf(COMMANDS));
+        Payload before = state.snapshot();
+        StateMachine.Frozen frozen = state.freeze();
+
+        state.leave("a", Cause.LEFT);
+        state.accepts(new Command.Forget(GROUP, List.of(1L)));
+
+        assertEquals(before, frozen.encode());
+    }
+
+    @Test
+    @DisplayName("give a replica with other, missing and surplus groups the state of its leader")
+    void restated() {
+        state.apply(entryOf(COMMANDS));
+        AppliedGroups other = new AppliedGroups(false);
+        other.accepts(new Command.Join(GROUP, profile("x", "")));
+        other.accepts(new Command.Join("surplus", profile("y", "")));
+
+        other.apply(entryOf(state.restatement()));
+
+        assertEquals(state.snapshot(), other.snapshot());
+        assertEquals(state.group().usage().members, other.group().usage().members);
+        assertEquals(state.group().usage().textBytes, other.group().usage().textBytes);
+    }
+}

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator.state;
+
+import static io.quorate.node.cluster.coordinator.state.AppliedGroups.GROUP;
+import static io.quorate.node.cluster.coordinator.state.AppliedGroups.commit;
+import static io.quorate.node.cluster.coordinator.state.AppliedGroups.profile;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.Refusal.Reason;
+import java.lang.management.ManagementFactory;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
+@DisplayName("The limits of a coordinator")
+class UsageTest {
+    private final AppliedGroups state = new AppliedGroups(false);
+
+    private static Command offsets(String group, int count, String text) {
+        return new Command.Commit(
+                group,
+                "",
+                0,
+                LongStream.rangeClosed(1, count)
+                        .mapToObj(partition -> new Command.NewOffset(partition, 1, 0, text))
+                        .toList());
+    }
+
+    private void assertLimit(int limit, Command command) {
+        state.restore(state.snapshot());
+        assertEquals(
+                Integer.toString(limit),
+                state.refuses(Reason.LIMIT_REACHED, command).metadata().get("limit"));
+    }
+
+    @Test
+    @DisplayName("refuse one group too many, until another one is deleted")
+    void groups() {
+        IntStream.range(0, Usage.MAX_GROUPS).forEach(i -> state.accepts(offsets("g" + i, 1, "")));
+        assertLimit(Usage.MAX_GROUPS, offsets(GROUP, 1, ""));
+
+        state.accepts(new Command.Delete("g0", 0));
+        state.accepts(offsets(GROUP, 1, ""));
+    }
+
+    @Test
+    @DisplayName("refuse one member too many, in a group and in all, until another one leaves")
+    void members() {
+        IntStream.range(0, Usage.MAX_MEMBERS)
+                .forEach(i ->
+                        state.accepts(new Command.Join("g" + i / Usage.MAX_MEMBERS_OF_GROUP, profile("m" + i, ""))));
+        assertLimit(Usage.MAX_MEMBERS_OF_GROUP, new Command.Join("g0", profile("late", "")));
+        assertLimit(Usage.MAX_MEMBERS, new Command.Join(GROUP, profile("late", "")));
+
+        state.accepts(new Command.Leave("g0", "m0", 0, Command.Cause.LEFT));
+        state.accepts(new Command.Join(GROUP, profile("late", "")));
+    }
+
+    @Test
+    @DisplayName("refuse one offset too many, but let stored offsets move")
+    void offsetCount() {
+        state.accepts(offsets(GROUP, Usage.MAX_OFFSETS, ""));
+        assertLimit(Usage.MAX_OFFSETS, offsets("other", 1, ""));
+
+        state.accepts(commit("", 0, 1, 99, 0));
+        state.accepts(new Command.Forget(GROUP, List.of(1L)));
+        state.accepts(offsets("other", 1, ""));
+    }
+
+    @Test
+    @DisplayName("refuse too much text, until other text is replaced")
+    void text() {
+        String text = "x".repeat(4_096);
+        state.accepts(offsets(GROUP, 500, text));
+        assertLimit(Usage.MAX_TEXT_BYTES, offsets("other", 10, text));
+
+        state.accepts(offsets(GROUP, 10, ""));
+        state.accepts(offsets("other", 10, text));
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "groups.memory", matches = "true", disabledReason = "a measurement")
+    @DisplayName("keep the state within 10 MB of heap when all are reached")
+    void memory() {
+        long before = heapBytes();
+        fill();
+        long heap = heapBytes() - before;
+
+        System.out.println(
+                "bytes: heap " + heap + ", snapshot " + state.snapshot().size());
+        assertTrue(heap < 10_000_000, () -> heap + " bytes");
+    }
+
+    private void fill() {
+        long textBytes = Usage.MAX_TEXT_BYTES;
+        for (int i = 0; i < Usage.MAX_MEMBERS; i++) {
+            Member.Profile member = profile(new UUID(0, i).toString(), "");
+            int group = i % Usage.MAX_GROUPS;
+            state.accepts(new Command.Join(group == 0 ? GROUP : "g" + group, member));
+            textBytes -= member.textBytes();
+        }
+        String owner = state.group().members().firstKey();
+        List<Command.Grant> grants = LongStream.rangeClosed(1, Usage.MAX_OWNERS)
+                .mapToObj(partition -> new Command.Grant(partition, owner))
+                .toList();
+        long generation = state.accepts(new Command.Assign(GROUP, state.group().generation(), grants, List.of()))
+                .generation();
+        String text = "x".repeat((int) (textBytes / Usage.MAX_OFFSETS) - Usage.OBJECT_BYTES);
+        for (long partition = 1; partition <= Usage.MAX_OFFSETS; partition++) {
+            state.accepts(new Command.Commit(
+                    GROUP, owner, 1, List.of(new Command.NewOffset(partition, 1, generation, text))));
+        }
+    }
+
+    private static long heapBytes() {
+        System.gc();
+        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+    }
+}

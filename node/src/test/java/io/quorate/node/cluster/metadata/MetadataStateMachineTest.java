@@ -1,0 +1,393 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.metadata;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.feature.Feature;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.GroupSnapshot;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.Payload;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@DisplayName("The registry")
+class MetadataStateMachineTest {
+    private static final List<NodeId> REPLICAS = List.of(new NodeId(2), new NodeId(1), new NodeId(3));
+
+    private final List<Outcome> outcomes = new ArrayList<>();
+    private final MetadataStateMachine registry =
+            new MetadataStateMachine((requestId, outcome) -> outcomes.add(outcome));
+    private long index;
+
+    private static List<List<NodeId>> placements(int partitions) {
+        return Collections.nCopies(partitions, REPLICAS);
+    }
+
+    private Outcome apply(Change change) {
+        apply(MetadataCodec.encode(new MetadataCodec.Command(1, change)));
+        return outcomes.get(outcomes.size() - 1);
+    }
+
+    private void apply(Payload payload) {
+        index++;
+        registry.apply(new LogEntry(new EntryId(1, index), EntryType.COMMAND, 0, 0, 0, payload));
+    }
+
+    static List<Change> changes() {
+        return List.of(
+                new Change.RegisterNode(new NodeId(3), "host:7402", -5, "host:7502"),
+                new Change.AddNode(new NodeId(4), "host:7503"),
+                new Change.AdmitNode(new NodeId(4), -6),
+                new Change.ChangeNodeState(new NodeId(4), NodeRecord.State.LEAVING),
+                new Change.MovePartition(1, List.of(new NodeId(3), new NodeId(1)), 2),
+                new Change.SettlePartition(1, 3),
+                new Change.RaiseFeatureLevel(Feature.HIGHEST_LEVEL),
+                new Change.CreateTopic("orders", 3, new TopicSettings(1000, 0, 0), placements(2)),
+                new Change.AlterTopic(
+                        "orders",
+                        7,
+                        new TopicSettings.Change(OptionalInt.of(0), OptionalLong.of(60_000), OptionalLong.empty()),
+                        2,
+                        placements(1),
+                        5),
+                new Change.AlterTopic("orders", 0, TopicSettings.Change.NONE, 0, List.of(), 0),
+                new Change.DeleteTopic("orders", 5));
+    }
+
+    @ParameterizedTest
+    @MethodSource("changes")
+    @DisplayName("reads back every change as it was written")
+    void codec(Change change) {
+        MetadataCodec.Command command = new MetadataCodec.Command(-77, change);
+        assertEquals(command, MetadataCodec.decode(MetadataCodec.encode(command)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "\u0001garbage", "z\u0000"})
+    @DisplayName("stops at a command that it does not know instead of skipping it")
+    void unknownCommand(String bytes) {
+        assertThrows(IllegalArgumentException.class, () -> apply(Payload.utf8(bytes)));
+    }
+
+    private Outcome create(String topic, int partitions) {
+        return apply(new Change.CreateTopic(topic, 3, TopicSettings.DEFAULT, placements(partitions)));
+    }
+
+    @ParameterizedTest(name = "{1} at feature level {0}")
+    @CsvSource({"0, 4000", "1, 12000"})
+    @DisplayName("limits the partitions of the cluster, as the oldest release in it does")
+    void limitByLevel(int level, int limit) {
+        if (level > 0) {
+            apply(new Change.RaiseFeatureLevel(level));
+        }
+        for (int topic = 0; topic < limit / 1_000; topic++) {
+            create("t" + topic, 1_000);
+        }
+
+        String refusal = assertInstanceOf(Outcome.Refused.class, create("one-more", 1))
+                .refusal()
+                .message();
+
+        assertEquals(limit, registry.partitions());
+        assertTrue(refusal.contains("at most " + limit), refusal);
+    }
+
+    @Test
+    @DisplayName("finds a partition by its group id after topics have grown and were deleted")
+    void findsByGroupId() {
+        create("a", 2);
+        create("b", 1);
+        apply(new Change.AlterTopic("a", 0, TopicSettings.Change.NONE, 0, placements(2), 0));
+        apply(new Change.MovePartition(3, List.of(new NodeId(4)), 0));
+        apply(new Change.MovePartition(5, List.of(new NodeId(4)), 0));
+        apply(new Change.DeleteTopic("b", 0));
+
+        assertEquals(
+                List.of("-", "a0", "a1", "-", "a2", "a3", "-"),
+                LongStream.rangeClosed(0, 6)
+                        .mapToObj(id -> registry.nameOf(id)
+                                .map(name -> name.topic() + name.partition())
+                                .orElse("-"))
+                        .toList());
+        assertEquals(Set.of(5L), registry.movingGroups());
+    }
+
+    @Test
+    @DisplayName("gives every partition a group id of its own and never gives one twice")
+    void groupIds() {
+        apply(new Change.CreateTopic("a", 3, new TopicSettings(0, 0, 0), placements(2)));
+        apply(new Change.DeleteTopic("a", 0));
+        apply(new Change.CreateTopic("b", 3, new TopicSettings(0, 0, 0), placements(1)));
+        apply(new Change.AlterTopic("b", 0, TopicSettings.Change.NONE, 0, placements(2), 0));
+
+        assertEquals(
+                List.of(3L, 4L, 5L),
+                registry.topic("b").orElseThrow().partitions().stream()
+                        .map(TopicState.PartitionState::groupId)
+                        .toList());
+        assertEquals(3, registry.partitions());
+    }
+
+    @Test
+    @DisplayName("alters a topic only if it has the expected group id")
+    void altersWhatIsMeant() {
+        apply(new Change.CreateTopic("a", 3, new TopicSettings(0, 0, 0), placements(1)));
+        apply(new Change.DeleteTopic("a", 1));
+        apply(new Change.CreateTopic("a", 3, new TopicSettings(0, 0, 0), placements(1)));
+
+        assertEquals(
+                Reason.TOPIC_RECREATED,
+                reason(apply(new Change.AlterTopic("a", 1, TopicSettings.Change.NONE, 1, placements(1), 0))));
+        assertEquals(1, registry.partitions());
+        apply(new Change.AlterTopic("a", 2, TopicSettings.Change.NONE, 1, placements(1), 0));
+        assertEquals(2, registry.partitions());
+    }
+
+    @Test
+    @DisplayName("adds partitions only once when a request is repeated")
+    void altersOnce() {
+        apply(new Change.CreateTopic("a", 3, new TopicSettings(0, 0, 0), placements(1)));
+
+        apply(new Change.AlterTopic("a", 0, TopicSettings.Change.NONE, 1, placements(2), 0));
+        apply(new Change.AlterTopic("a", 0, TopicSettings.Change.NONE, 1, placements(2), 0));
+        assertEquals(3, registry.partitions());
+        apply(new Change.AlterTopic("a", 0, TopicSettings.Change.NONE, 1, placements(4), 0));
+        assertEquals(5, registry.partitions());
+    }
+
+    @Test
+    @DisplayName("refuses changes that other changes have overtaken")
+    void overtaken() {
+        apply(new Change.CreateTopic("a", 3, new TopicSettings(0, 0, 0), placements(1)));
+
+        assertEquals(
+                Reason.TOPIC_EXISTS,
+                reason(apply(new Change.CreateTopic("a", 3, new TopicSettings(0, 0, 0), placements(1)))));
+        assertEquals(Reason.UNKNOWN_TOPIC, reason(apply(new Change.DeleteTopic("b", 0))));
+        assertEquals(
+                Reason.UNKNOWN_TOPIC,
+                reason(apply(new Change.AlterTopic("b", 0, TopicSettings.Change.NONE, 0, placements(1), 0))));
+        assertEquals(
+                Reason.INVALID_ARGUMENT,
+                reason(apply(new Change.AlterTopic("a", 0, TopicSettings.Change.NONE, 0, placements(1000), 0))));
+        assertEquals(1, registry.partitions());
+    }
+
+    private static Reason reason(Outcome outcome) {
+        return assertInstanceOf(Outcome.Refused.class, outcome).refusal().reason();
+    }
+
+    @Test
+    @DisplayName("keeps a node's latest addresses, but ignores those sent with another disk id")
+    void registrations() {
+        apply(new Change.RegisterNode(new NodeId(1), "old:1", 5, ""));
+        apply(new Change.RegisterNode(new NodeId(1), "new:1", 5, ""));
+        apply(new Change.RegisterNode(new NodeId(1), "other:1", 6, ""));
+
+        assertEquals("new:1", registry.nodes().get(new NodeId(1)).clientAddress());
+        assertEquals(5, registry.nodes().get(new NodeId(1)).incarnation());
+    }
+
+    private MetadataStateMachine restored(Payload state) {
+        MetadataStateMachine other = new MetadataStateMachine(new MetadataStateMachine.Listener() {
+            @Override
+            public void onOutcome(long requestId, Outcome outcome) {
+                outcomes.add(outcome);
+            }
+        });
+        other.restore(new GroupSnapshot(new EntryId(1, 50), 0, state, Payload.EMPTY));
+        return other;
+    }
+
+    @Test
+    @DisplayName("counts a move that only adds replicas as under way until it is settled, also after a snapshot")
+    void onlyAdds() {
+        apply(new Change.RaiseFeatureLevel(Feature.REPLICA_COUNT.level()));
+        apply(new Change.CreateTopic("a", 1, TopicSettings.DEFAULT, List.of(List.of(new NodeId(1)))));
+        apply(new Change.MovePartition(1, List.of(new NodeId(1), new NodeId(2), new NodeId(3)), 0));
+        apply(new Change.MovePartition(1, List.of(new NodeId(3), new NodeId(2), new NodeId(1)), 1));
+
+        assertEquals(
+                List.of(new NodeId(3), new NodeId(2)),
+                restored(registry.freeze().encode()).partition(1).orElseThrow().joining());
+        apply(new Change.SettlePartition(1, 2));
+        assertEquals(Set.of(), registry.movingGroups());
+    }
+
+    @Test
+    @DisplayName("counts a move as under way if it takes back members that the group may have removed already")
+    void takenBack() {
+        apply(new Change.RaiseFeatureLevel(Feature.REPLICA_COUNT.level()));
+        apply(new Change.CreateTopic("a", 3, TopicSettings.DEFAULT, List.of(REPLICAS)));
+        apply(new Change.MovePartition(1, REPLICAS.subList(0, 1), 0));
+
+        apply(new Change.MovePartition(1, REPLICAS, 1));
+
+        assertEquals(Set.of(1L), restored(registry.freeze().encode()).movingGroups());
+    }
+
+    @Test
+    @DisplayName("has the same state after restoring a snapshot as after applying the log")
+    void snapshot() {
+        apply(new Change.RegisterNode(new NodeId(3), "host:7402", -5, "host:7502"));
+        apply(new Change.AddNode(new NodeId(9), "host:7509"));
+        apply(new Change.CreateTopic("gone", 3, new TopicSettings(0, 0, 0), placements(2)));
+        apply(new Change.CreateTopic("orders", 3, new TopicSettings(1000, 60_000, 1 << 30), placements(3)));
+        apply(new Change.DeleteTopic("gone", 0));
+        apply(new Change.MovePartition(3, List.of(new NodeId(9), new NodeId(2), new NodeId(1)), 0));
+
+        MetadataStateMachine other = restored(registry.freeze().encode());
+
+        assertEquals(registry.nodes(), other.nodes());
+        assertEquals(registry.topics(), other.topics());
+        assertEquals(3, other.partitions());
+        assertEquals(List.of(1L, 2L), other.deletedAmong(List.of(0L, 1L, 2L, 3L, 5L, 6L)));
+        assertEquals(registry.freeze().encode(), other.freeze().encode());
+    }
+
+    @Test
+    @DisplayName("reports the topics that a snapshot deletes, even if their names are in use again")
+    void goneTopics() {
+        List<Long> gone = new ArrayList<>();
+        MetadataStateMachine behind = new MetadataStateMachine(new MetadataStateMachine.Listener() {
+            @Override
+            public void onOutcome(long requestId, Outcome outcome) {
+                outcomes.add(outcome);
+            }
+
+            @Override
+            public void onGone(TopicState topic) {
+                gone.add(topic.partitions().get(0).groupId());
+            }
+        });
+        for (String name : List.of("kept", "deleted", "again")) {
+            apply(new Change.CreateTopic(name, 3, new TopicSettings(0, 0, 0), placements(1)));
+        }
+        behind.restore(new GroupSnapshot(new EntryId(1, 3), 0, registry.freeze().encode(), Payload.EMPTY));
+        apply(new Change.DeleteTopic("deleted", 0));
+        apply(new Change.DeleteTopic("again", 0));
+        apply(new Change.CreateTopic("again", 3, new TopicSettings(0, 0, 0), placements(1)));
+
+        behind.restore(new GroupSnapshot(new EntryId(1, 9), 0, registry.freeze().encode(), Payload.EMPTY));
+
+        assertEquals(List.of(3L, 2L), gone);
+        assertEquals(registry.topics(), behind.topics());
+    }
+
+    @Test
+    @DisplayName("reads a snapshot of version 1")
+    void fixture() {
+        Payload written = Payload.wrap(HexFormat.of()
+                .parseHex(
+                        "0801" // version
+                                + "1004" // next group
+                                + "1a1608031209686f73743a37343032190500000000000000" // node 3
+                                + "221e0a066f7264657273100318e80720e0d403" // topic "orders"
+                                + "28808001" // 16384 bytes are kept
+                                + "32070803" // its only partition
+                                + "1203020103"));
+
+        MetadataStateMachine read = restored(written);
+
+        assertEquals("host:7402", read.nodes().get(new NodeId(3)).clientAddress());
+        assertEquals(
+                new TopicState(
+                        "orders",
+                        3,
+                        new TopicSettings(1000, 60_000, 16_384),
+                        List.of(new TopicState.PartitionState(3, REPLICAS))),
+                read.topic("orders").orElseThrow());
+        assertEquals(read.topics(), restored(read.freeze().encode()).topics());
+        assertEquals(read.nodes(), restored(read.freeze().encode()).nodes());
+    }
+
+    @Test
+    @DisplayName("reads and writes a snapshot of feature level 2, in which a partition is getting more replicas")
+    void fixtureOfLevel2() {
+        Payload written = Payload.wrap(HexFormat.of()
+                .parseHex(
+                        "0803" // version
+                                + "1002" // next group
+                                + "22220a01611003" // topic "a" with three replicas
+                                + "321b0801" // its only partition
+                                + "120701828004838004" // target: node 1, and nodes 2 and 3 in tenure 1
+                                + "1a0101" // founders
+                                + "220701828004838004" // holders
+                                + "28013001" // placement 1, joining since 1
+                                + "2802")); // feature level
+
+        MetadataStateMachine read = restored(written);
+
+        assertEquals(
+                List.of(new NodeId(2), new NodeId(3)),
+                read.partition(1).orElseThrow().joining());
+        assertEquals(written, read.freeze().encode());
+    }
+
+    @Test
+    @DisplayName("writes snapshots of version 2 until a feature is on, and of version 3 afterwards")
+    void versionOfSnapshots() {
+        assertEquals(Payload.wrap(new byte[] {8, 2, 16, 1}), registry.freeze().encode());
+
+        apply(new Change.RaiseFeatureLevel(1));
+
+        assertEquals(
+                Payload.wrap(new byte[] {8, 3, 16, 1, 40, 1}), registry.freeze().encode());
+    }
+
+    @Test
+    @DisplayName("never lowers the feature level, and keeps it in snapshots")
+    void featureLevel() {
+        assertFalse(registry.features().isOn(Feature.LEVEL_IN_REGISTRY));
+
+        apply(new Change.RaiseFeatureLevel(1));
+        apply(new Change.RaiseFeatureLevel(0));
+
+        assertTrue(registry.features().isOn(Feature.LEVEL_IN_REGISTRY));
+        assertTrue(restored(registry.freeze().encode()).features().isOn(Feature.LEVEL_IN_REGISTRY));
+    }
+
+    @Test
+    @DisplayName("stops when features are on that only a newer release knows, and says what to do")
+    void unknownLevel() {
+        int later = Feature.HIGHEST_LEVEL + 1;
+
+        IllegalArgumentException inTheLog =
+                assertThrows(IllegalArgumentException.class, () -> apply(new Change.RaiseFeatureLevel(later)));
+        IllegalArgumentException inASnapshot = assertThrows(
+                IllegalArgumentException.class,
+                () -> restored(Payload.wrap(new byte[] {8, 3, 16, 1, 40, (byte) later})));
+
+        assertTrue(inTheLog.getMessage().contains("start the node with the release that the other nodes run"));
+        assertEquals(inTheLog.getMessage(), inASnapshot.getMessage());
+    }
+
+    @Test
+    @DisplayName("rejects a snapshot that is malformed or has a newer version")
+    void unknownSnapshots() {
+        assertThrows(IllegalArgumentException.class, () -> restored(Payload.wrap(new byte[] {8, 5})));
+        assertThrows(IllegalArgumentException.class, () -> restored(Payload.utf8("\u0001garbage")));
+        assertThrows(IllegalArgumentException.class, () -> restored(Payload.EMPTY));
+    }
+}

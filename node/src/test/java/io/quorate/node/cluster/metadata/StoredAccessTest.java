@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.metadata;
+
+import static io.quorate.node.cluster.security.AccessChanges.add;
+import static io.quorate.node.cluster.security.AccessChanges.administrator;
+import static io.quorate.node.cluster.security.AccessChanges.disable;
+import static io.quorate.node.cluster.security.AccessChanges.password;
+import static io.quorate.node.cluster.security.AccessChanges.quota;
+import static io.quorate.node.cluster.security.AccessChanges.remove;
+import static io.quorate.node.cluster.security.AccessChanges.token;
+import static io.quorate.node.cluster.security.AccessChanges.user;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.node.api.Result;
+import io.quorate.node.api.SecurityMode;
+import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.cluster.security.AccessLimits;
+import io.quorate.node.cluster.security.Token;
+import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.GroupSnapshot;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("Users and rights in the registry")
+class StoredAccessTest {
+    private static final Payload VERSION_4 = Payload.wrap(HexFormat.of()
+            .parseHex(
+                    "080410012801325e" // version 4, next group, feature level
+                            + "080510011803" // revision 5, last user 1, mode on
+                            + "221d0a03616461100120012a0b0a016110011a016b2201733205646e733a61" // user
+                            + "2a150a100a017412036164611a02636920012809120168" // token
+                            + "32110a0f0a012a1001180122026f7228013001" // rule
+                            + "3a0d0a036164611001180220032804" // quota
+                    ));
+
+    private static final List<AccessChange> HISTORY = List.of(
+            administrator("ada", "dns:a"),
+            token("t", "ada", 1, 9),
+            add("deny * READ TOPIC or*"),
+            quota("ada", 1, 2, 3, 4),
+            new AccessChange.SetMode(SecurityMode.ON, "ada"));
+
+    private static final Token BOUND = new Token("u", "ada", Payload.utf8("h"), 1, 9, "", "dns:a");
+
+    private static Payload encode(Change change) {
+        return MetadataCodec.encode(new MetadataCodec.Command(1, change));
+    }
+
+    private static void apply(MetadataStateMachine registry, Change change) {
+        registry.apply(new LogEntry(new EntryId(1, 1), EntryType.COMMAND, 0, 0, 0, encode(change)));
+    }
+
+    @Test
+    @DisplayName("are written and read as a snapshot of version 4")
+    void snapshot() {
+        MetadataStateMachine writer = new MetadataStateMachine((id, outcome) -> {});
+        apply(writer, new Change.RaiseFeatureLevel(1));
+        HISTORY.forEach(change -> apply(writer, new Change.Access(change)));
+        MetadataStateMachine reader = new MetadataStateMachine((id, outcome) -> {});
+        apply(reader, new Change.Access(user("replaced")));
+
+        reader.restore(new GroupSnapshot(new EntryId(1, 6), 0, VERSION_4, Payload.EMPTY));
+
+        assertEquals(VERSION_4, writer.freeze().encode());
+        assertEquals(writer.access().image(), reader.access().image());
+    }
+
+    @Test
+    @DisplayName("keep the latest requests and the SAN of a token through a snapshot")
+    void requests() {
+        MetadataStateMachine writer = new MetadataStateMachine((id, outcome) -> {});
+        apply(writer, new Change.RaiseFeatureLevel(2));
+        apply(writer, new Change.Access(administrator("ada", "dns:a")));
+        apply(writer, new Change.Access(new AccessChange.CreateToken(BOUND)));
+        for (int key = AccessLimits.REMEMBERED_REQUESTS; key >= 0; key--) {
+            apply(writer, new Change.Access(new AccessChange.Once("k" + key, user("user" + key))));
+        }
+        MetadataStateMachine reader = new MetadataStateMachine((id, outcome) -> {});
+
+        reader.restore(new GroupSnapshot(new EntryId(1, 6), 0, writer.freeze().encode(), Payload.EMPTY));
+
+        assertEquals(writer.access().image(), reader.access().image());
+        assertEquals(Optional.of(BOUND), reader.access().token("u"));
+        assertEquals(new Result.Ok<>(1), reader.access().apply(new AccessChange.Once("k999", user("user999"))));
+        assertInstanceOf(Result.Refused.class, reader.access().apply(new AccessChange.Once("k1000", user("user1000"))));
+    }
+
+    @Test
+    @DisplayName("have a command for every kind of change, which is read as it was written")
+    void commands() {
+        List<AccessChange> changes = new ArrayList<>(HISTORY);
+        changes.addAll(List.of(
+                new AccessChange.Bootstrap("root", password("b"), true),
+                new AccessChange.AlterUser(
+                        "ada",
+                        Optional.of(true),
+                        Optional.of(false),
+                        List.of("dns:b"),
+                        List.of("dns:a"),
+                        OptionalInt.of(0)),
+                disable("ada"),
+                new AccessChange.SetPassword("ada", password("c"), true),
+                new AccessChange.DeleteUser("ada"),
+                new AccessChange.RevokeToken("t"),
+                new AccessChange.Once("k", new AccessChange.CreateToken(BOUND)),
+                remove("allow ada ALL CLUSTER"),
+                quota("*", 0, -1, 3, -1)));
+
+        changes.stream()
+                .map(Change.Access::new)
+                .forEach(change -> assertEquals(
+                        change, MetadataCodec.decode(encode(change)).change()));
+        assertEquals(
+                AccessChange.class.getPermittedSubclasses().length,
+                changes.stream().map(Object::getClass).distinct().count());
+    }
+
+    @Test
+    @DisplayName("stop a node at a change that only a newer release knows")
+    void newerCommand() {
+        assertThrows(
+                UnreadableLogException.class,
+                () -> MetadataCodec.decode(Payload.wrap(HexFormat.of().parseHex("62027a00"))));
+    }
+}

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.http;
+
+import static io.quorate.node.protocol.http.SecuredNode.json;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.protocol.http.SecuredNode.Visitor;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@DisplayName("Names that a user may not describe")
+@Timeout(120)
+class HiddenNamesTest {
+    @TempDir
+    static Path directory;
+
+    private static SecuredNode node;
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    @BeforeAll
+    static void start() throws Exception {
+        node = new SecuredNode(directory, "require");
+        node.admin.post("/v1/topics", "{'topic': 'orders'}");
+        node.admin.post("/v1/groups/billing/offsets", "{'offsets': [{'topic': 'orders'}]}");
+        node.addRule("*", "deny write topic merger-plans");
+        node.addRule("*", "deny read group merger-*");
+    }
+
+    @Test
+    @DisplayName("are left out of the rules that the user sees")
+    void rules() throws Exception {
+        Visitor ann = node.user("ann", "allow read topic orders", "deny write topic orders", "deny all topic merger-2");
+
+        for (String path : List.of("/v1/whoami", "/v1/acls?principal=ann")) {
+            String seen = ann.get(path).body();
+            assertFalse(seen.contains("merger"), seen);
+            assertEquals(2, json(seen).getAsJsonArray("acls").size(), seen);
+        }
+        assertTrue(node.admin.get("/v1/whoami").body().contains("merger-plans"));
+        assertTrue(node.admin.get("/v1/acls?principal=ann").body().contains("merger-2"));
+    }
+
+    @Test
+    @DisplayName("cannot be guessed with a check of one's own rights")
+    void check() throws Exception {
+        String check = "/v1/acls/check?operation=read&resourceKind=group&name=";
+        Visitor ben = node.user("ben");
+
+        assertEquals(
+                ben.get(check + "missing").body(), ben.get(check + "merger-1").body());
+        assertTrue(node.admin.get(check + "merger-1&user=ben").body().contains("a rule denies it"));
+        node.addRule("ben", "allow read group *");
+        assertTrue(ben.get(check + "merger-1").body().contains("a rule denies it"));
+    }
+
+    @Test
+    @DisplayName("stay in the answers of mode observe, which reports that they would be left out")
+    void observe() throws Exception {
+        Visitor monitor = node.user("monitor", "allow describe group billing");
+        Visitor router = node.user("router", "allow read topic orders");
+        node.admin.post("/v1/security", "{'mode': 'observe'}");
+        try {
+            router.get("/v1/cluster?onlyTopic=orders");
+            router.get("/v1/topics");
+            router.get("/v1/whoami");
+            for (String path :
+                    List.of("/v1/groups/billing", "/v1/groups/billing/offsets", "/v1/topics", "/v1/cluster")) {
+                assertTrue(monitor.get(path).body().contains("orders"), path);
+            }
+        } finally {
+            node.admin.post("/v1/security", "{'mode': 'on'}");
+        }
+
+        for (String action : List.of("DescribeGroup", "GetOffsets", "ListTopics")) {
+            node.awaitAudit("would_refuse", "monitor", action, "orders", "left out");
+        }
+        node.awaitAudit("would_refuse", "monitor", "DescribeCluster", "the cluster");
+        assertEquals(List.of(), node.audit("would_refuse", "router"));
+    }
+}

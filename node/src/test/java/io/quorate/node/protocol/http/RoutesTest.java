@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.node.protocol.http.json.BadInputException;
+import io.quorate.node.protocol.http.json.JsonOutput;
+import io.swagger.v3.parser.OpenAPIV3Parser;
+import io.swagger.v3.parser.core.models.ParseOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("The HTTP API")
+class RoutesTest {
+    private static final Pattern CALL_WITH_ONE_REQUEST = Pattern.compile("rpc (\\w+)\\((?!stream )");
+
+    @Test
+    @DisplayName("has a route for every public call that takes one request")
+    void complete() throws IOException {
+        Set<String> calls = new TreeSet<>();
+        try (Stream<Path> files = Files.list(Path.of("../proto/src/main/protobuf/quorate/v1"))) {
+            for (Path file : files.toList()) {
+                CALL_WITH_ONE_REQUEST
+                        .matcher(Files.readString(file))
+                        .results()
+                        .forEach(call -> calls.add(call.group(1)));
+            }
+        }
+
+        assertEquals(
+                calls,
+                new TreeSet<>(Routes.ALL.stream()
+                        .map(route -> route.rpc().getBareMethodName())
+                        .toList()));
+    }
+
+    @Test
+    @DisplayName("has a description in which Swagger's parser finds every route and no mistake")
+    void valid() {
+        String description =
+                new JsonOutput().tree(OpenApi.describe("1")).toBytes().toStringUtf8();
+
+        var parsed = new OpenAPIV3Parser().readContents(description, List.of(), new ParseOptions());
+
+        assertEquals(List.of(), parsed.getMessages());
+        assertEquals(
+                OpenApi.index().size(),
+                parsed.getOpenAPI().getPaths().values().stream()
+                        .mapToInt(path -> path.readOperations().size())
+                        .sum());
+    }
+
+    @Test
+    @DisplayName("is listed in docs/http.md, with the fields of each route")
+    void documented() throws IOException {
+        List<String> shown = Files.readAllLines(Path.of("../docs/http.md")).stream()
+                .filter(line -> line.matches("\\| `[A-Z]+ (/v1|…).*"))
+                .toList();
+
+        assertEquals(
+                Routes.ALL.stream().map(RoutesTest::row).collect(Collectors.joining("\n")), String.join("\n", shown));
+    }
+
+    private static String row(Route route) {
+        String path = route.path().replace("/v1/topics/{topic}/partitions/{partition}", "…");
+        String fields = route.input().fields().stream()
+                .map(field -> "`" + field.name() + "` ")
+                .collect(Collectors.joining());
+        return "| `" + route.method() + " " + path + "` | " + route.summary() + " | " + fields + "|";
+    }
+
+    @Test
+    @DisplayName("takes the producer id of a key from its SHA-256, in every release")
+    void producerIds() {
+        assertEquals(0x3a7816bf8f01cfeaL, KeyedAppend.producerIdOf("abc"));
+        assertEquals(0x3a7816bf8f01cfeaL, KeyedAppend.producerIdOf("\"abc\""));
+        assertThrows(BadInputException.class, () -> KeyedAppend.producerIdOf(""));
+        assertThrows(BadInputException.class, () -> KeyedAppend.producerIdOf("é"));
+    }
+}

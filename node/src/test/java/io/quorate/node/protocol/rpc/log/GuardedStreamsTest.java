@@ -1,0 +1,338 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc.log;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.SecurityMode;
+import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.cluster.security.AuditEvent;
+import io.quorate.node.cluster.security.AuditEvent.Outcome;
+import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.cluster.security.Resource;
+import io.quorate.node.cluster.security.Rule;
+import io.quorate.node.cluster.security.Scram;
+import io.quorate.node.door.login.ClientCertificate;
+import io.quorate.node.door.login.Origin;
+import io.quorate.node.protocol.rpc.ErrorMapping;
+import io.quorate.node.testing.FakeSecurity;
+import io.quorate.v1.AppendLaneRequest;
+import io.quorate.v1.AppendSessionOpen;
+import io.quorate.v1.GetTailRequest;
+import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.MultiAppendRequest;
+import io.quorate.v1.MultiAppendResponse;
+import io.quorate.v1.MultiReadRequest;
+import io.quorate.v1.PlainRecord;
+import io.quorate.wire.tls.Identities;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("A call behind the guard")
+class GuardedStreamsTest {
+    private static final long EXPIRES_MILLIS = 2_000_000;
+
+    private final VirtualStream.Port port = new VirtualStream.Port();
+    private final FakeSecurity security = port.security;
+    private long lastRequestId;
+
+    @BeforeEach
+    void closeCluster() {
+        security.apply(new AccessChange.Bootstrap("admin", Scram.DECOY, true));
+        security.apply(new AccessChange.CreateUser("ann", false, Optional.empty(), List.of()));
+        security.apply(new AccessChange.AddRules(rules("a", "b")));
+    }
+
+    @Test
+    @DisplayName("loses only the append lane whose right is taken, after the results of its accepted batches")
+    void appendLane() {
+        var stream = appending(as("ann"), "a", "b");
+        append(stream, 1);
+
+        change(new AccessChange.RemoveRules(rules("a")));
+        append(stream, 1);
+        append(stream, 2);
+        assertEquals(List.of(), outcomes(stream));
+        commitAll();
+
+        assertEquals(List.of("1 result", "1 PERMISSION_DENIED", "2 result"), outcomes(stream));
+        assertEquals(2, port.node.appends.size());
+        assertNull(stream.status);
+    }
+
+    @Test
+    @DisplayName("loses only the read lanes whose right is taken, on hundreds of streams")
+    void readLanes() {
+        for (int i = 0; i < 300; i++) {
+            MultiReadRequest.Builder request = MultiReadRequest.newBuilder();
+            request.addItemsBuilder().setLane(1).getOpenBuilder().setTopic("a");
+            request.addItemsBuilder().setLane(2).getOpenBuilder().setTopic("b");
+            new VirtualStream<>(port, LogServiceGrpc.getMultiReadMethod(), as("ann")).send(request.build());
+        }
+
+        change(new AccessChange.RemoveRules(rules("a")));
+
+        assertEquals(600, port.node.reads.size());
+        port.node.reads.forEach(read -> assertEquals(
+                read.partition().topic().equals("a") ? 1 : 0, read.cancelled().get()));
+    }
+
+    @Test
+    @DisplayName("appends a batch that comes with its lane only if the right exists, even if this node lags")
+    void earlyBatches() {
+        security.delay(new AccessChange.AddRules(rules("new")));
+        var stream = appending(as("ann"));
+
+        stream.send(MultiAppendRequest.newBuilder()
+                .addItems(open(1, "hidden"))
+                .addItems(batch(1))
+                .addItems(open(2, "new"))
+                .addItems(batch(2))
+                .build());
+        commitAll();
+
+        assertEquals(List.of("1 PERMISSION_DENIED", "2 result"), outcomes(stream));
+        assertEquals(1, port.node.appends.size());
+        assertEquals(
+                List.of(new AuditEvent(
+                        Outcome.REFUSED,
+                        "ann",
+                        "certificate 0A",
+                        "192.0.2.1",
+                        "MultiAppend",
+                        "topic \"hidden\"",
+                        "write: no rule allows it")),
+                security.audited);
+    }
+
+    @Test
+    @DisplayName("ends as a whole within a second of its login's expiry, after the results of its accepted batches")
+    void expiry() {
+        var stream = appending(as("ann"), "a", "b");
+        append(stream, 1);
+
+        security.nowMillis = EXPIRES_MILLIS;
+        port.loop.pass(Duration.ofSeconds(1));
+        append(stream, 2);
+        commitAll();
+
+        assertEquals(List.of("1 result"), outcomes(stream));
+        assertEquals(Status.Code.UNAUTHENTICATED, stream.status.getCode());
+        assertTrue(port.service.isIdle());
+    }
+
+    @Test
+    @DisplayName("opens no lane after its login has ended, even before the stream is checked again")
+    void lateLane() {
+        var stream = appending(as("ann"));
+
+        security.nowMillis = EXPIRES_MILLIS;
+        stream.send(MultiAppendRequest.newBuilder()
+                .addItems(open(1, "a"))
+                .addItems(batch(1))
+                .build());
+        commitAll();
+
+        assertEquals(List.of("1 UNAUTHENTICATED"), outcomes(stream));
+    }
+
+    @Test
+    @DisplayName("is broken off without a reason if a batch stays without a result, because it may still be appended")
+    void unknownOutcome() {
+        var stream = appending(as("ann"), "a");
+        append(stream, 1);
+
+        change(new AccessChange.DeleteUser("ann"));
+        port.loop.pass(Duration.ofSeconds(2));
+
+        assertEquals(Status.Code.UNAVAILABLE, stream.status.getCode());
+        assertTrue(port.service.isIdle());
+    }
+
+    @Test
+    @DisplayName("is decided when its request is complete, however early it began")
+    void lateRequest() {
+        var call = new VirtualStream<>(port, LogServiceGrpc.getGetTailMethod(), as("ann"));
+        call.send(GetTailRequest.newBuilder().setTopic("a").build());
+
+        security.nowMillis = EXPIRES_MILLIS;
+        call.halfClose();
+
+        assertEquals(Status.Code.UNAUTHENTICATED, call.status.getCode());
+    }
+
+    @Test
+    @DisplayName("is only reported in the mode observe, and survives the switch to on if it has the right")
+    void switchOn() {
+        change(new AccessChange.SetMode(SecurityMode.OFF, "admin"));
+        var entitled = appending(as("ann"), "a");
+        var anonymous = appending(new Metadata(), "a");
+        assertEquals(List.of(), security.audited);
+
+        change(new AccessChange.SetMode(SecurityMode.OBSERVE, "admin"));
+        var lacking = appending(as("ann"), "hidden");
+        append(lacking, 1);
+        commitAll();
+        assertNull(anonymous.status);
+        assertEquals(
+                List.of("no credentials", "write: the caller has not logged in", "write: no rule allows it"),
+                security.audited.stream()
+                        .filter(event -> event.outcome() == Outcome.WOULD_REFUSE)
+                        .map(AuditEvent::detail)
+                        .toList());
+
+        change(new AccessChange.SetMode(SecurityMode.ON, "admin"));
+        append(entitled, 1);
+        assertEquals(2, port.node.appends.size());
+        assertEquals(Status.Code.UNAUTHENTICATED, anonymous.status.getCode());
+        assertEquals(List.of("1 result", "1 PERMISSION_DENIED"), outcomes(lacking));
+    }
+
+    @Test
+    @DisplayName("is reported once in the mode observe when its login expires")
+    void expiryInObserve() {
+        change(new AccessChange.SetMode(SecurityMode.OBSERVE, "admin"));
+        var stream = appending(as("ann"), "a");
+
+        security.nowMillis = EXPIRES_MILLIS;
+        for (int second = 0; second < 3; second++) {
+            port.loop.pass(Duration.ofSeconds(1));
+        }
+
+        assertNull(stream.status);
+        assertEquals(
+                List.of("the certificate has expired"),
+                security.audited.stream().map(AuditEvent::detail).toList());
+    }
+
+    @Test
+    @DisplayName("is asked to start again at the switch to on, if it is older than its user")
+    void olderThanItsUser() {
+        change(new AccessChange.SetMode(SecurityMode.OFF, "admin"));
+        var stream = appending(as("late"), "a");
+        change(new AccessChange.CreateUser("late", true, Optional.empty(), List.of()));
+
+        change(new AccessChange.SetMode(SecurityMode.ON, "admin"));
+
+        assertEquals(
+                0,
+                ErrorMapping.refusalOf(stream.status, stream.trailers)
+                        .orElseThrow()
+                        .retryAfterMillis());
+        assertNull(appending(as("late"), "a").status);
+    }
+
+    @Test
+    @DisplayName("is refused by a node whose rights may be outdated or are unknown, whatever its mode")
+    void outage() {
+        change(new AccessChange.SetMode(SecurityMode.OFF, "admin"));
+        var stream = appending(as("admin"), "a");
+
+        security.turnStale(Refusal.of(Reason.NO_LEADER, "stale"));
+        port.loop.runAll();
+
+        assertEquals("stale [NO_LEADER]", stream.status.getDescription());
+        assertEquals("stale [NO_LEADER]", appending(as("admin")).status.getDescription());
+        security.unknown = Optional.of(Refusal.of(Reason.NO_LEADER, "unknown"));
+        assertEquals("unknown [NO_LEADER]", appending(as("admin")).status.getDescription());
+    }
+
+    @Test
+    @DisplayName("cannot name its user in the header that nodes use among themselves")
+    void callerHeader() {
+        Metadata headers = new Metadata();
+        headers.put(
+                Metadata.Key.of("quorate-caller", Metadata.ASCII_STRING_MARSHALLER),
+                "192.0.2.1 1 admin 1 CERTIFICATE  7fffffff");
+
+        assertEquals(Status.Code.UNAUTHENTICATED, appending(headers).status.getCode());
+    }
+
+    @Test
+    @DisplayName("cannot be offered without a rule")
+    void needsRule() {
+        var method = LogServiceGrpc.getTrimMethod().toBuilder()
+                .setFullMethodName("quorate.v1.LogService/Compact")
+                .build();
+        var service = ServerServiceDefinition.builder(LogServiceGrpc.SERVICE_NAME)
+                .addMethod(method, (call, headers) -> new ServerCall.Listener<>() {})
+                .build();
+
+        assertThrows(IllegalStateException.class, () -> port.guard.forClients(service));
+    }
+
+    private Metadata as(String user) {
+        ClientCertificate certificate = new ClientCertificate(
+                List.of("uri:" + Identities.user(FakeSecurity.CLUSTER, user)), EXPIRES_MILLIS, "0A");
+        Metadata headers = new Metadata();
+        port.guard.doorway().vouch(headers, new Origin("192.0.2.1", 1, true, Optional.of(certificate)));
+        return headers;
+    }
+
+    private static List<Rule> rules(String... topics) {
+        return Stream.of(topics)
+                .map(topic -> new Rule("ann", Operation.ALL, Resource.topic(topic), false, false))
+                .toList();
+    }
+
+    private void change(AccessChange change) {
+        security.apply(change);
+        port.loop.pass(Duration.ofMillis(50));
+    }
+
+    private VirtualStream<MultiAppendRequest, MultiAppendResponse> appending(Metadata headers, String... topics) {
+        var stream = new VirtualStream<>(port, LogServiceGrpc.getMultiAppendMethod(), headers);
+        for (int i = 0; i < topics.length; i++) {
+            stream.send(MultiAppendRequest.newBuilder()
+                    .addItems(open(i + 1, topics[i]))
+                    .build());
+        }
+        return stream;
+    }
+
+    private static AppendLaneRequest.Builder open(int lane, String topic) {
+        return AppendLaneRequest.newBuilder()
+                .setLane(lane)
+                .setOpen(AppendSessionOpen.newBuilder().setTopic(topic));
+    }
+
+    private AppendLaneRequest.Builder batch(int lane) {
+        AppendLaneRequest.Builder item = AppendLaneRequest.newBuilder().setLane(lane);
+        item.getBatchBuilder()
+                .setRequestId(++lastRequestId)
+                .getRecordsBuilder()
+                .addRecords(PlainRecord.getDefaultInstance());
+        return item;
+    }
+
+    private void append(VirtualStream<MultiAppendRequest, ?> stream, int lane) {
+        stream.send(MultiAppendRequest.newBuilder().addItems(batch(lane)).build());
+    }
+
+    private void commitAll() {
+        port.node.appends.forEach(append -> append.listener().onCommitted(0, 1, false));
+        port.loop.pass(Duration.ofMillis(50));
+    }
+
+    private static List<String> outcomes(VirtualStream<?, MultiAppendResponse> stream) {
+        return stream.responses.stream()
+                .flatMap(response -> response.getItemsList().stream())
+                .filter(item -> item.hasEnd() || item.getResponse().getResultsCount() > 0)
+                .map(item -> item.getLane() + " "
+                        + (item.hasEnd() ? item.getEnd().getRefusal().getReason() : "result"))
+                .toList();
+    }
+}

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.hosting;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.logstore.DataDirectory;
+import io.quorate.logstore.LogStoreConfig;
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.replication.partition.Retention;
+import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.seam.FileRoom;
+import io.quorate.node.testing.QueuedLoop;
+import io.quorate.raft.Membership;
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.NodeId;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.OptionalInt;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** Tests a node whose registry is older than its logs. No replica runs here. */
+@DisplayName("A log of a later tenure than the registry knows")
+class LocalReplicasTest {
+    private static final long GROUP = 7;
+    private static final GroupName NAME = new GroupName(GROUP, "orders", 0);
+    private static final Membership FOUNDERS = new Membership(List.of(new NodeId(1), new NodeId(2)));
+    private static final int LATER = 5;
+    private static final NodeId SELF = new NodeId(1);
+
+    private final QueuedLoop loop = new QueuedLoop();
+    private final ArrayDeque<Runnable> backgroundTasks = new ArrayDeque<>();
+    private final SimulatedDisk disk = new SimulatedDisk(1);
+    private final GroupDirectories directories = new GroupDirectories(
+            disk,
+            DataDirectory.open(disk, Path.of("/data"), "test", 1, 42),
+            "test",
+            SELF,
+            new LogStoreConfig(4096, 0, 256),
+            Runnable::run,
+            Runnable::run,
+            FileRoom.UNLIMITED);
+    /** The services that only a running replica needs are left out. */
+    private final ReplicaContext context = new ReplicaContext(
+            SELF,
+            loop.guarded(),
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            backgroundTasks::add,
+            null,
+            null,
+            null,
+            null,
+            null,
+            ReplicaObserver.NONE);
+
+    private final LocalReplicas replicas =
+            new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1), (name, log, cores) -> {
+                throw new AssertionError("no coordinator is wanted");
+            });
+
+    LocalReplicasTest() {
+        directories.tenures().open(NAME, LATER, FOUNDERS).orElseThrow().store().close();
+        replicas.removeLeftovers(groups -> List.of(), groupId -> OptionalInt.empty());
+        settle();
+        assertEquals(List.of(GROUP), directories.groups());
+    }
+
+    private void settle() {
+        loop.runAll();
+        while (!backgroundTasks.isEmpty()) {
+            backgroundTasks.poll().run();
+            loop.runAll();
+        }
+    }
+
+    private void want(int tenure) {
+        Membership members = new Membership(List.of(SELF));
+        replicas.want(new LocalReplicas.Wanted(
+                new GroupName(GROUP, "t", 0),
+                MemberId.of(SELF, tenure),
+                members,
+                members,
+                tenure,
+                SELF,
+                1024,
+                Retention.FOR_EVER));
+    }
+
+    @Test
+    @DisplayName("is removed when a snapshot takes the registry straight to the end of that tenure")
+    void wantedFromThePast() {
+        want(0);
+        settle();
+
+        replicas.leave(GROUP, LATER + 1);
+        settle();
+
+        assertEquals(List.of(), directories.groups());
+    }
+
+    @Test
+    @DisplayName("is removed when its tenure ends while the end of an earlier tenure is being recorded")
+    void endsOverlap() {
+        want(0);
+        settle();
+
+        replicas.leave(GROUP, 1);
+        replicas.leave(GROUP, LATER + 1);
+        settle();
+
+        assertEquals(List.of(), directories.groups());
+    }
+
+    @Test
+    @DisplayName("is kept when an earlier tenure ends, and removed when its own ends")
+    void oneAfterTheOther() {
+        want(0);
+        settle();
+
+        replicas.leave(GROUP, 1);
+        settle();
+        assertEquals(List.of(GROUP), directories.groups());
+
+        replicas.leave(GROUP, LATER + 1);
+        settle();
+        assertEquals(List.of(), directories.groups());
+    }
+}
