@@ -1,4 +1,4 @@
-# Three nodes with TLS and logins (docs/containers.md):
+# Three nodes with TLS and logins (docs/guides/containers.md):
 #
 #   deploy/secure [HOST]
 #   docker compose -f deploy/docker-compose.secure.yml up -d --build

@@ -75,7 +75,7 @@
 
   <profiles>
     <profile>
-      <!-- Measures the coverage by the module's own tests; docs/testing.md has the command. -->
+      <!-- Measures the coverage by the module's own tests; docs/internals/testing.md has the command. -->
       <id>coverage</id>
       <build>
         <plugins>
@@ -134,7 +134,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Mutation testing of the whole module: long, so by hand only; docs/testing.md has the command. -->
+      <!-- Mutation testing of the whole module: long, so by hand only; docs/internals/testing.md has the command. -->
       <id>pit</id>
       <build>
         <plugins>

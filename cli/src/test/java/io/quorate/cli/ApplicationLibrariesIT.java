@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs once with the oldest and once with the newest versions in docs/java-client.md. The pom puts them on the class
- * path, and names them in system properties.
+ * Runs once with the oldest and once with the newest versions in docs/guides/java-client.md. The pom puts them on the
+ * class path, and names them in system properties.
  */
 @DisplayName("An application that brings its own gRPC and protobuf")
 @Timeout(60)

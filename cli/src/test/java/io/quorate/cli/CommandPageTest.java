@@ -26,9 +26,9 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
-@DisplayName("docs/cli.md")
+@DisplayName("docs/reference/cli.md")
 class CommandPageTest {
-    private static final Path PAGE = Path.of("..", "docs", "cli.md");
+    private static final Path PAGE = Path.of("..", "docs", "reference", "cli.md");
     private static final Pattern CODE = Pattern.compile("`([a-z][^`]*)`");
     private static final Pattern OPTION = Pattern.compile("(?<![\\w-])--[a-z][a-z-]*");
 

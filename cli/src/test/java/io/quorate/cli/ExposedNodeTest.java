@@ -38,7 +38,7 @@ class ExposedNodeTest {
                                 .filter(line -> line.startsWith("warning: node 1: listens beyond loopback"))
                                 .count(),
                         ran::toString);
-                assertTrue(ran.out().contains("docs/tls.md") && ran.out().contains("no login"), ran::toString);
+                assertTrue(ran.out().contains("docs/guides/tls.md") && ran.out().contains("no login"), ran::toString);
             }
         }
     }

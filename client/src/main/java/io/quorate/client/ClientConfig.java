@@ -158,7 +158,8 @@ public record ClientConfig(
 
     /**
      * Takes TLS and credentials from the variables that the {@code quorate} command reads, such as
-     * {@code QUORATE_CA_FILE} and {@code QUORATE_TOKEN_FILE}. docs/cli.md lists them. Each of them turns TLS on.
+     * {@code QUORATE_CA_FILE} and {@code QUORATE_TOKEN_FILE}. docs/reference/cli.md lists them. Each of them turns TLS
+     * on.
      *
      * @param environment usually {@code System.getenv()}
      * @throws IllegalArgumentException if the variables are incomplete or contradict each other

@@ -8,8 +8,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request failed. {@link #kind()} and {@link #reason()} say why; docs/errors.md lists all reasons. {@link #outcome()}
- * says whether a write may have succeeded nevertheless.
+ * A request failed. {@link #kind()} and {@link #reason()} say why; docs/reference/errors.md lists all reasons.
+ * {@link #outcome()} says whether a write may have succeeded nevertheless.
  */
 public final class QuorateException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -22,7 +22,7 @@ public final class QuorateException extends RuntimeException {
         UNKNOWN
     }
 
-    /** The documented reasons. docs/errors.md says what to do about each. */
+    /** The documented reasons. docs/reference/errors.md says what to do about each. */
     public enum Kind {
         NOT_LEADER,
         NO_LEADER,
@@ -135,7 +135,7 @@ public final class QuorateException extends RuntimeException {
     }
 
     /**
-     * Details of the reason, by their names in docs/errors.md. Examples: {@code low_watermark} of TRIMMED,
+     * Details of the reason, by their names in docs/reference/errors.md. Examples: {@code low_watermark} of TRIMMED,
      * {@code limit_bytes} of RECORD_TOO_LARGE, {@code full_nodes} of DISK_FULL.
      */
     public Map<String, String> metadata() {

@@ -26,12 +26,12 @@ class NamedCodeTest {
     private static final Path ROOT = Path.of("..");
     private static final List<String> PAGES = List.of(
             "CONTRIBUTING.md",
-            "docs/architecture.md",
-            "docs/design.md",
-            "docs/formats.md",
-            "docs/performance.md",
-            "docs/protocol.md",
-            "docs/testing.md");
+            "docs/internals/architecture.md",
+            "docs/internals/design.md",
+            "docs/internals/formats.md",
+            "docs/internals/performance.md",
+            "docs/internals/protocol.md",
+            "docs/internals/testing.md");
 
     /** Two words at least: `Outputs` could be a word of the text, `RaftCore` and `RaftCore.drain` cannot. */
     private static final Pattern NAMED = Pattern.compile("`((?:[A-Z][a-z0-9]+){2,})(?:\\.\\w+)?`");
@@ -46,9 +46,9 @@ class NamedCodeTest {
     private static final List<String> MODULES = List.of("proto", "raft", "log-store", "client", "node");
 
     @Test
-    @DisplayName("list every package in docs/architecture.md, and no other")
+    @DisplayName("list every package in docs/internals/architecture.md, and no other")
     void packages() throws IOException {
-        Set<String> listed = PACKAGE.matcher(Files.readString(ROOT.resolve("docs/architecture.md")))
+        Set<String> listed = PACKAGE.matcher(Files.readString(ROOT.resolve("docs/internals/architecture.md")))
                 .results()
                 .map(row -> row.group(1))
                 .collect(Collectors.toCollection(TreeSet::new));

@@ -39,8 +39,8 @@ final class DockerEngine {
             DockerClientFactory.instance().client();
             return Optional.empty();
         } catch (RuntimeException e) {
-            return Optional.of(
-                    "no usable Docker engine, which container tests need (docs/testing.md): " + e.getMessage());
+            return Optional.of("no usable Docker engine, which container tests need (docs/internals/testing.md): "
+                    + e.getMessage());
         }
     }
 

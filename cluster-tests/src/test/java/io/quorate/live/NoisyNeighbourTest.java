@@ -31,8 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures how a user at ten times its quota changes another user's latency (docs/quotas.md). Rounds with and without the storm
- * alternate, so that both see the same machine. A latency counts from the moment at which its record was due.
+ * Measures how a user at ten times its quota changes another user's latency (docs/guides/quotas.md). Rounds with and
+ * without the storm alternate, so that both see the same machine. A latency counts from the moment at which its record
+ * was due.
  */
 @DisplayName("A user at ten times its quota")
 @EnabledIfSystemProperty(

@@ -36,7 +36,7 @@ class PausedReadersLiveTest {
     private static final int RECORD_BYTES = 1 << 10;
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
-    /** The bound in docs/configuration.md: heap, direct memory, and the JVM's own memory. */
+    /** The bound in docs/reference/configuration.md: heap, direct memory, and the JVM's own memory. */
     private static final long MOST_RESIDENT_MIB = 384 + 384 + 192;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

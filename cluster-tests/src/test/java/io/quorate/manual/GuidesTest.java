@@ -33,20 +33,20 @@ import org.junit.jupiter.api.io.TempDir;
 class GuidesTest {
     /** The README comes last: it kills a node. */
     private static final List<String> GUIDES = List.of(
-            "docs/java-client.md",
-            "docs/other-clients.md",
-            "docs/consumers.md",
-            "docs/groups.md",
-            "docs/http.md",
-            "docs/test-kit.md",
-            "docs/guarantees.md",
-            "docs/cli.md",
-            "docs/configuration.md",
-            "docs/errors.md",
-            "docs/metrics.md",
-            "docs/time.md",
-            "docs/tls.md",
-            "docs/operations.md",
+            "docs/guides/java-client.md",
+            "docs/guides/other-clients.md",
+            "docs/guides/consumers.md",
+            "docs/reference/groups.md",
+            "docs/guides/http.md",
+            "docs/guides/test-kit.md",
+            "docs/guides/guarantees.md",
+            "docs/reference/cli.md",
+            "docs/reference/configuration.md",
+            "docs/reference/errors.md",
+            "docs/reference/metrics.md",
+            "docs/reference/time.md",
+            "docs/guides/tls.md",
+            "docs/guides/operations.md",
             "README.md");
 
     /** This block is skipped, because the test has already started the cluster on other ports. */

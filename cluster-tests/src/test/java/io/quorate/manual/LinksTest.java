@@ -78,9 +78,9 @@ class LinksTest {
     }
 
     @Test
-    @DisplayName("names no metric that docs/metrics.md does not have")
+    @DisplayName("names no metric that docs/reference/metrics.md does not have")
     void metrics() {
-        Path reference = Pages.ROOT.resolve("docs/metrics.md");
+        Path reference = Pages.ROOT.resolve("docs/reference/metrics.md");
         Set<String> metrics = named(METRIC, List.of(reference), name -> true);
         List<Path> others = Pages.markdown().stream()
                 .filter(page -> !page.equals(reference))

@@ -39,7 +39,8 @@ class StatedLinesTest {
     @Test
     @DisplayName("quote the writer that is tested")
     void quoted() throws IOException {
-        String quoted = Files.readString(Path.of("../docs/other-clients.md")).split("```(js)?\\R")[1];
+        String quoted =
+                Files.readString(Path.of("../docs/guides/other-clients.md")).split("```(js)?\\R")[1];
 
         assertTrue(Files.readString(Path.of("node/write.js")).contains(quoted), quoted);
     }

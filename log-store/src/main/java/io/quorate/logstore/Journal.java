@@ -19,7 +19,8 @@ import java.util.concurrent.Executor;
 /**
  * Makes the terms, votes and small entries of all logs of a node durable with one write and one force. Entries stay in
  * memory as well (they are <em>young</em>) until the background <em>settles</em> them into their segments, many at a
- * time. A log that has never settled an entry has no files. docs/journal.md describes the format and the recovery.
+ * time. A log that has never settled an entry has no files. docs/internals/journal.md describes the format and the
+ * recovery.
  *
  * <p>The journal is off until {@link #start}, because releases without a journal cannot open the directory afterwards.
  * Its logs work in both states. A failed write or force of the journal is final for all of them. Thread-safe.

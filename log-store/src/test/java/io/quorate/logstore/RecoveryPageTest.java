@@ -16,10 +16,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Compares the table of cases under "Recovery" in {@code docs/formats.md} with the names that the code uses. */
-@DisplayName("The cases of recovery in docs/formats.md")
+/**
+ * Compares the table of cases under "Recovery" in {@code docs/internals/formats.md} with the names that the code uses.
+ */
+@DisplayName("The cases of recovery in docs/internals/formats.md")
 class RecoveryPageTest {
-    private static final Path PAGE = Path.of("..", "docs", "formats.md");
+    private static final Path PAGE = Path.of("..", "docs", "internals", "formats.md");
     private static final Pattern ROW = Pattern.compile("(?m)^\\| ([A-Z_]{3,}) \\|");
 
     /** Matches a message that starts with the name of its case, such as "ROT: …". */

@@ -28,7 +28,7 @@ import java.util.Optional;
  * it.
  *
  * <p>Raft: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014 (paper), and Ongaro's
- * dissertation of the same year (thesis). {@code docs/protocol.md} has the tables.
+ * dissertation of the same year (thesis). {@code docs/internals/protocol.md} has the tables.
  */
 public final class RaftCore {
     public enum Role {

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Groups whose members change while others fail. The numbers are those of the list in {@code docs/testing.md}. */
+/**
+ * Groups whose members change while others fail. The numbers are those of the list in
+ * {@code docs/internals/testing.md}.
+ */
 @DisplayName("A group whose members change")
 class MembershipScenarioTest {
     @Test

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Scripts of failures that have cost other systems data or availability. Each runs on simulated clusters with clients,
- * which must keep all invariants and converge. The numbers refer to the list in {@code docs/testing.md}.
+ * which must keep all invariants and converge. The numbers refer to the list in {@code docs/internals/testing.md}.
  */
 @Execution(ExecutionMode.CONCURRENT)
 @DisplayName("A simulated cluster")

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.base;
 
-/** The exit codes. Scripts rely on them; docs/cli.md documents them. */
+/** The exit codes. Scripts rely on them; docs/reference/cli.md documents them. */
 public final class ExitCode {
     public static final int OK = 0;
     public static final int FAILED = 1;

@@ -108,7 +108,7 @@ final class Diagnosis {
                     Severity.INFO,
                     "requests were refused within the last minute",
                     partition.newest(refused),
-                    "docs/errors.md explains each reason");
+                    "docs/reference/errors.md explains each reason");
         }
     }
 

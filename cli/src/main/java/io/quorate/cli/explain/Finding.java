@@ -22,7 +22,7 @@ record Finding(Cause cause, Severity severity, String sentence, List<String> evi
         OUTAGE
     }
 
-    /** The kinds of findings. Their names in lower case with hyphens are stable (docs/cli.md). */
+    /** The kinds of findings. Their names in lower case with hyphens are stable (docs/reference/cli.md). */
     enum Cause {
         UNKNOWN_TOPIC,
         UNKNOWN_PARTITION,

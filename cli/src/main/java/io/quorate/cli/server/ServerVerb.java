@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
         name = "server",
         header = "Run one node until SIGTERM.",
         description = {
-            "Configuration: --set over QUORATE_SECTION_KEY over the file over the defaults; see docs/configuration.md.",
+            "Configuration: --set over QUORATE_SECTION_KEY over the file over the defaults; see docs/reference/configuration.md.",
             "SIGTERM and SIGINT stop it gracefully, with exit code 0.",
             "If it cannot start or continue, the exit code is 2 for a wrong configuration, 5 for a data directory that is in"
                     + " use or belongs to another node, and 1 otherwise."
@@ -92,7 +92,7 @@ public final class ServerVerb extends Verb {
                     ExitCode.USAGE,
                     "CONFIG",
                     String.join("; ", e.problems()),
-                    "docs/configuration.md has every key; --show-config shows where values come from",
+                    "docs/reference/configuration.md has every key; --show-config shows where values come from",
                     e);
         }
     }
@@ -157,7 +157,7 @@ public final class ServerVerb extends Verb {
                     ExitCode.USAGE,
                     "CONFIG",
                     e.getMessage(),
-                    "`quorate cert` creates certificates; docs/tls.md says what a node needs of your own",
+                    "`quorate cert` creates certificates; docs/guides/tls.md says what a node needs of your own",
                     e);
         } catch (StorageException e) {
             throw new CliException(

@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * The kinds of events that the flight recorder keeps. The names match quorate.v1.EventKind.
  *
- * <p>The code is stored on disk (docs/formats.md), so it must never be reused for another kind.
+ * <p>The code is stored on disk (docs/internals/formats.md), so it must never be reused for another kind.
  */
 public enum EventKind {
     NODE_STARTED(1),

@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Explains why a request was not carried out. The services turn it into a gRPC status (docs/errors.md).
+ * Explains why a request was not carried out. The services turn it into a gRPC status (docs/reference/errors.md).
  *
  * @param reason a stable code for programs
  * @param message a readable text that names the problem, the limit, the value and the cure

@@ -27,7 +27,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
 
-/** Every key that a node understands. {@code docs/configuration.md} shows the same table; a test compares the two. */
+/**
+ * Every key that a node understands. {@code docs/reference/configuration.md} shows the same table; a test compares the
+ * two.
+ */
 public final class ConfigKeys {
     private static final long KIB = 1L << 10;
     private static final long MIB = 1L << 20;

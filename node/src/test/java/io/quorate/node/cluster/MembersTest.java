@@ -297,7 +297,7 @@ class MembersTest {
         append(cluster, partition, 1);
     }
 
-    /** The keys are those of docs/errors.md. */
+    /** The keys are those of docs/reference/errors.md. */
     @ParameterizedTest(name = "{1} about {2}")
     @MethodSource
     @DisplayName("an invalid change is refused, and the metadata names the node or partition")

@@ -69,9 +69,9 @@ class AccessMatrixTest {
     }
 
     @Test
-    @DisplayName("has each method in the table of docs/security.md")
+    @DisplayName("has each method in the table of docs/guides/security.md")
     void documented() throws Exception {
-        String manual = Files.readString(Path.of("../docs/security.md"));
+        String manual = Files.readString(Path.of("../docs/guides/security.md"));
 
         matrix.methods()
                 .forEach(method -> assertTrue(

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @DisplayName("The metrics of a server")
 @Timeout(180)
 class MetricsServerTest {
-    private static final Path PAGE = Path.of("..", "docs", "metrics.md");
+    private static final Path PAGE = Path.of("..", "docs", "reference", "metrics.md");
     private static final Pattern ROW = Pattern.compile("\\| `(\\w+)(?:\\{[^}]*})?` \\| (\\w+) \\|.*");
 
     @TempDir
@@ -113,7 +113,7 @@ class MetricsServerTest {
     }
 
     @Test
-    @DisplayName("are those of docs/metrics.md, name by name and type by type")
+    @DisplayName("are those of docs/reference/metrics.md, name by name and type by type")
     void documented() throws Exception {
         cluster = new ServerCluster(root, 3).withMetrics();
         cluster.startAll();

@@ -2,7 +2,7 @@
 
 /**
  * What do the members of a group tell each other? {@link io.quorate.raft.message.Message} lists all kinds of messages;
- * {@code docs/protocol.md} says what must be on disk before each of them is sent.
+ * {@code docs/internals/protocol.md} says what must be on disk before each of them is sent.
  */
 @NullMarked
 package io.quorate.raft.message;

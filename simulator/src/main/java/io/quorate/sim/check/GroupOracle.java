@@ -139,7 +139,7 @@ public final class GroupOracle {
             records.add(entry);
         } else if (entry.type() == EntryType.COMMAND && nextOffset > 0) {
             // The registry and the coordinators have other commands, but no records.
-            // A trim command (docs/formats.md): version, kind, low-water mark, first index.
+            // A trim command (docs/internals/formats.md): version, kind, low-water mark, first index.
             long trimmedFrom = entry.payload().asReadOnlyBuffer().getLong(2);
             lowWatermark = Math.max(lowWatermark, Math.min(trimmedFrom, nextOffset));
         }

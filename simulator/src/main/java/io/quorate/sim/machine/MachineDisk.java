@@ -200,7 +200,8 @@ public final class MachineDisk {
 
     /**
      * Damages a random place in a log, and returns a description of it. Does nothing if the damage would look like a
-     * torn flush (docs/design.md, "A torn flush is told from rot"), or if recovery could not tell what was lost.
+     * torn flush (docs/internals/design.md, "A torn flush is told from rot"), or if recovery could not tell what was
+     * lost.
      *
      * @param where  the seed that picks the place
      * @param sector true to zero a sector of a sealed segment, false to flip a bit. Sometimes a block becomes

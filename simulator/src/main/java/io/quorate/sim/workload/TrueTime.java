@@ -19,7 +19,10 @@ public final class TrueTime {
     /** The allowance for small clock errors and late messages about clocks. */
     private static final int TOLERANCE_MILLIS = 10_000;
 
-    /** The position of the first timestamp in a batch (docs/record-batch.md). Writers put the virtual time there. */
+    /**
+     * The position of the first timestamp in a batch (docs/reference/record-batch.md). Writers put the virtual time
+     * there.
+     */
     private static final int BASE_TIMESTAMP_POSITION = 40;
 
     private final VirtualTime time;

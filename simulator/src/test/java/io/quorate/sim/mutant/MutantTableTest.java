@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * Checks the table of mutants in {@code docs/testing.md}. Every build compares its rows with the mutants. Hunting all
- * mutants takes long, so it runs only on request:
+ * Checks the table of mutants in {@code docs/internals/testing.md}. Every build compares its rows with the mutants.
+ * Hunting all mutants takes long, so it runs only on request:
  *
  * <pre>
  *   -Dmutants=all                 or a list of ids, separated by commas
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  */
 @DisplayName("The table of mutants")
 class MutantTableTest {
-    private static final Path PAGE = Path.of("..", "docs", "testing.md");
+    private static final Path PAGE = Path.of("..", "docs", "internals", "testing.md");
     private static final Pattern ROW = Pattern.compile("\\| [MEC]\\d+ .*");
     private static final int HUNTS = Integer.getInteger("mutants.hunts", 5);
     private static final int SEEDS = Integer.getInteger("mutants.seeds", 300);

@@ -26,7 +26,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a call failed: the server's refusal (docs/errors.md), or a failure to reach it.
+ * Why a call failed: the server's refusal (docs/reference/errors.md), or a failure to reach it.
  *
  * @param reason          a documented reason; UNAVAILABLE, DEADLINE_EXCEEDED or INTERNAL if the server gave none
  * @param fromServer      whether a node decided this; otherwise the network, the process or gRPC failed

@@ -46,7 +46,7 @@ public record Outage(
         return text.toString();
     }
 
-    /** The causes for programs, as docs/errors.md names them. */
+    /** The causes for programs, as docs/reference/errors.md names them. */
     public Map<String, String> metadata() {
         Map<String, String> metadata = new HashMap<>();
         metadata.put("answering_nodes", Long.toString(answering));

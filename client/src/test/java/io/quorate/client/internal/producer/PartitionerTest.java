@@ -36,7 +36,7 @@ class PartitionerTest {
     @DisplayName("is explained to authors of other clients with hashes that are right")
     void documentedVectors() throws IOException {
         Matcher rows = Pattern.compile("(?m)^\\| `(\\w+)` \\| (-?\\d+) \\|$")
-                .matcher(Files.readString(Path.of("..", "docs", "other-clients.md")));
+                .matcher(Files.readString(Path.of("..", "docs", "guides", "other-clients.md")));
         int documented = 0;
         while (rows.find()) {
             assertEquals(

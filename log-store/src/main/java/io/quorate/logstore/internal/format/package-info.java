@@ -2,7 +2,7 @@
 /**
  * What are the bytes on disk?
  *
- * <p>Read docs/formats.md first. Then {@link io.quorate.logstore.internal.format.Headers},
+ * <p>Read docs/internals/formats.md first. Then {@link io.quorate.logstore.internal.format.Headers},
  * {@link io.quorate.logstore.internal.format.Segment}, {@link io.quorate.logstore.internal.format.FrameFormat},
  * {@link io.quorate.logstore.internal.format.FrameReader} and
  * {@link io.quorate.logstore.internal.format.HardStateFile}. {@link io.quorate.logstore.internal.format.IndexFile},

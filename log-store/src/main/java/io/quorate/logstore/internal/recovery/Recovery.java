@@ -45,8 +45,8 @@ import java.util.TreeMap;
  * KEPT comes first. If there is no damage, {@link RecoveryActions} then carries out the decisions and forces the
  * accepted data.
  *
- * <p>The section "Recovery" of docs/formats.md names the cases. A message starts with the name of its case. Cases
- * without a message are named in comments.
+ * <p>The section "Recovery" of docs/internals/formats.md names the cases. A message starts with the name of its case.
+ * Cases without a message are named in comments.
  *
  * <p>The decisions rely on the order in which a log is written:
  * <ol>

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
 /**
- * How does a leader coordinate its consumer groups? Read {@link io.quorate.node.cluster.coordinator.CoordinatorReplica}, then
- * {@link io.quorate.node.cluster.coordinator.Coordinator}, {@link io.quorate.node.cluster.coordinator.MemberSession} for the leases, and
- * {@link io.quorate.node.cluster.coordinator.AssignmentPlan} for the way of a partition to its next owner.
+ * How does a leader coordinate its consumer groups? Read
+ * {@link io.quorate.node.cluster.coordinator.CoordinatorReplica}, then
+ * {@link io.quorate.node.cluster.coordinator.Coordinator}, {@link io.quorate.node.cluster.coordinator.MemberSession}
+ * for the leases, and {@link io.quorate.node.cluster.coordinator.AssignmentPlan} for the way of a partition to its next
+ * owner.
  */
 @NullMarked
 package io.quorate.node.cluster.coordinator;

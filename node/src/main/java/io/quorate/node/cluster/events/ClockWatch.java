@@ -60,7 +60,9 @@ public final class ClockWatch {
         recorder.record(kind, 0, detail);
         if (kind == EventKind.CLOCK_DIFFERS || kind == EventKind.CLOCKS_LEAPT) {
             LOG.warn(
-                    "{}: {}; see docs/time.md", kind == EventKind.CLOCK_DIFFERS ? "clock" : "all clocks leapt", detail);
+                    "{}: {}; see docs/reference/time.md",
+                    kind == EventKind.CLOCK_DIFFERS ? "clock" : "all clocks leapt",
+                    detail);
         }
     }
 }

@@ -351,7 +351,7 @@ final class ClusterReconciler {
         });
     }
 
-    /** Refuses, and puts the node's id into the metadata as docs/errors.md promises. */
+    /** Refuses, and puts the node's id into the metadata as docs/reference/errors.md promises. */
     private static void refuse(Consumer<Refusal> refused, Reason reason, int node, String message) {
         refused.accept(Refusal.of(reason, message).with("node", node));
     }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
 /**
- * Which nodes, topics and placements are there? Read {@link io.quorate.node.cluster.metadata.MetadataStateMachine}, which is
- * the registry, then {@link io.quorate.node.cluster.metadata.MetadataService}, which changes it, and {@code ClusterReconciler},
- * which acts on it. Leaders are not in the registry: {@link io.quorate.node.cluster.metadata.Gossip} announces them.
+ * Which nodes, topics and placements are there? Read {@link io.quorate.node.cluster.metadata.MetadataStateMachine},
+ * which is the registry, then {@link io.quorate.node.cluster.metadata.MetadataService}, which changes it, and
+ * {@code ClusterReconciler}, which acts on it. Leaders are not in the registry:
+ * {@link io.quorate.node.cluster.metadata.Gossip} announces them.
  */
 @NullMarked
 package io.quorate.node.cluster.metadata;

@@ -44,8 +44,8 @@ import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 
 /**
- * The rule of every method that clients can call (docs/security.md). A node does not start if a method has none. The
- * switches have no default, so a new case of a request does not compile without a rule.
+ * The rule of every method that clients can call (docs/guides/security.md). A node does not start if a method has none.
+ * The switches have no default, so a new case of a request does not compile without a rule.
  */
 final class MethodRules {
     private static final List<MethodRule<?, ?>> ALL = Stream.of(

@@ -25,8 +25,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Admits each call by the quota of its user, and paces its messages (docs/quotas.md). Requests and connections count at the node
- * that the client talks to. Records count at the node that serves them.
+ * Admits each call by the quota of its user, and paces its messages (docs/guides/quotas.md). Requests and connections
+ * count at the node that the client talks to. Records count at the node that serves them.
  */
 public final class Quotas implements ServerInterceptor {
     static final Context.Key<Tenant> TENANT = Context.keyWithDefault("tenant", Tenant.ANONYMOUS);

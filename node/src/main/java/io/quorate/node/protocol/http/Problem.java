@@ -21,7 +21,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 
 /**
- * A refusal as HTTP clients see it (docs/errors.md).
+ * A refusal as HTTP clients see it (docs/reference/errors.md).
  *
  * @param status the HTTP status
  * @param reason the name of an ErrorReason, or of a gRPC status that has no reason

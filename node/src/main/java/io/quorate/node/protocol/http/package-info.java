@@ -6,9 +6,10 @@
  * refusals and forwarding. Jetty's threads only move bytes. All state belongs to the <em>HTTP loop</em>, a second event loop
  * that keeps the work on JSON away from replication.
  *
- * <p>Read {@code Routes} first: it is the whole API. Then follow a request from {@link io.quorate.node.protocol.http.HttpServer}
- * through {@code Router} and {@code Exchange} to {@code NodeCalls}. {@code RecordStream} and {@code ResumingRead} serve
- * reads. {@code Port} adds TLS. {@code BrowserGuard} and {@code Clients} protect the node.
+ * <p>Read {@code Routes} first: it is the whole API. Then follow a request from
+ * {@link io.quorate.node.protocol.http.HttpServer} through {@code Router} and {@code Exchange} to {@code NodeCalls}.
+ * {@code RecordStream} and {@code ResumingRead} serve reads. {@code Port} adds TLS. {@code BrowserGuard} and
+ * {@code Clients} protect the node.
  */
 @NullMarked
 package io.quorate.node.protocol.http;

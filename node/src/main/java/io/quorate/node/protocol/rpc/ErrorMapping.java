@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Turns refusals into gRPC statuses, and back. A status has a code, an ErrorInfo with the reason, and a RetryInfo if the
- * node suggests a delay. Plain trailers repeat these for clients without the google.rpc types (docs/errors.md).
+ * node suggests a delay. Plain trailers repeat these for clients without the google.rpc types
+ * (docs/reference/errors.md).
  */
 public final class ErrorMapping {
     /** Domain of every ErrorInfo. */

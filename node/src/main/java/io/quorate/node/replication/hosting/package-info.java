@@ -2,8 +2,10 @@
 /**
  * Which replicas are on this node, and which of them should lead?
  *
- * <p>Read {@link io.quorate.node.replication.hosting.LocalReplicas} and {@link io.quorate.node.replication.hosting.HostingState} first, then
- * {@link io.quorate.node.replication.hosting.GroupDirectories} and {@link io.quorate.node.replication.hosting.LeaderBalancer}.
+ * <p>Read {@link io.quorate.node.replication.hosting.LocalReplicas} and
+ * {@link io.quorate.node.replication.hosting.HostingState} first, then
+ * {@link io.quorate.node.replication.hosting.GroupDirectories} and
+ * {@link io.quorate.node.replication.hosting.LeaderBalancer}.
  */
 @NullMarked
 package io.quorate.node.replication.hosting;

@@ -7,7 +7,8 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 
 /**
- * Encodes and decodes a partition's commands and snapshots. Integers are big-endian; docs/formats.md has the tables.
+ * Encodes and decodes a partition's commands and snapshots. Integers are big-endian; docs/internals/formats.md has the
+ * tables.
  *
  * <pre>
  *   command   version 1 (1) | kind 1: trim (1) | low-water mark (8) | first index to keep (8)

@@ -16,7 +16,7 @@ import io.quorate.wire.InvalidBatchException;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Creates the refusals of partitions, with the metadata that docs/errors.md promises. */
+/** Creates the refusals of partitions, with the metadata that docs/reference/errors.md promises. */
 public final class PartitionRefusals {
     /** About the time that a new leader needs to apply the entries of earlier leaders. */
     private static final long RECOVERING_RETRY_MILLIS = 5;

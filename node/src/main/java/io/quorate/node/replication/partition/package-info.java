@@ -3,8 +3,10 @@
  * What does a partition do for its clients?
  *
  * <p>Read {@link io.quorate.node.replication.partition.PartitionReplica} first. For writers, continue with
- * {@link io.quorate.node.replication.partition.PartitionAppends} and {@link io.quorate.node.replication.partition.AppendQueue}; for readers,
- * with {@link io.quorate.node.replication.partition.PartitionReads} and {@link io.quorate.node.replication.partition.LogReader}.
+ * {@link io.quorate.node.replication.partition.PartitionAppends} and
+ * {@link io.quorate.node.replication.partition.AppendQueue}; for readers, with
+ * {@link io.quorate.node.replication.partition.PartitionReads} and
+ * {@link io.quorate.node.replication.partition.LogReader}.
  * {@link io.quorate.node.replication.partition.PartitionStateMachine} holds the replicated state.
  */
 @NullMarked

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @DisplayName("A refusal on its way to a client")
 class ErrorMappingTest {
     private static final String PROTO_PREFIX = "ERROR_REASON_";
-    private static final Path DOCUMENT = Path.of("..", "docs", "errors.md");
+    private static final Path DOCUMENT = Path.of("..", "docs", "reference", "errors.md");
     private static final Pattern DOCUMENTED = Pattern.compile("(?m)^\\| `([A-Z_]+)` \\| `([A-Z_]+)` \\|");
 
     @ParameterizedTest(name = "{0}")
@@ -148,7 +148,7 @@ class ErrorMappingTest {
     }
 
     @Test
-    @DisplayName("has the status code that docs/errors.md lists")
+    @DisplayName("has the status code that docs/reference/errors.md lists")
     void documentAgrees() throws IOException {
         Set<String> documented = new TreeSet<>();
         Matcher rows = DOCUMENTED.matcher(Files.readString(DOCUMENT));

@@ -2,9 +2,9 @@
 
 /**
  * What do the replicas of a coordinator agree on? Read {@link io.quorate.node.cluster.coordinator.state.Group}, then
- * {@link io.quorate.node.cluster.coordinator.state.Command} and {@link io.quorate.node.cluster.coordinator.state.GroupStateMachine}. The
- * classes named {@code …Rules} apply the commands. This package names a partition by its group id, so a topic that is
- * created again starts without offsets.
+ * {@link io.quorate.node.cluster.coordinator.state.Command} and
+ * {@link io.quorate.node.cluster.coordinator.state.GroupStateMachine}. The classes named {@code …Rules} apply the
+ * commands. This package names a partition by its group id, so a topic that is created again starts without offsets.
  */
 @NullMarked
 package io.quorate.node.cluster.coordinator.state;

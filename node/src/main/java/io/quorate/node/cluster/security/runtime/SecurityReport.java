@@ -35,7 +35,7 @@ record SecurityReport(
         if (open && ports.beyondLoopback()) {
             warnings.add(
                     ofNode("listens beyond loopback and asks for no login, so any caller can read, write and delete;"
-                            + " create users and run 'quorate security enable' (docs/security.md)"));
+                            + " create users and run 'quorate security enable' (docs/guides/security.md)"));
         } else if (open && setup.firstAdministrator().isPresent()) {
             warnings.add(ofNode("has auth.admin_file, but security is not on; run 'quorate security enable'"));
         }
@@ -56,7 +56,7 @@ record SecurityReport(
         List<String> problems = new ArrayList<>();
         if (ports.exposedWithoutTls()) {
             problems.add("listens beyond loopback and accepts plain text, so the network can read the data and pose as"
-                    + " a node; set tls.mode to require (docs/tls.md)");
+                    + " a node; set tls.mode to require (docs/guides/tls.md)");
         }
         if (!ports.tlsTrouble().isEmpty()) {
             problems.add("keeps its previous TLS files: " + ports.tlsTrouble());
@@ -66,7 +66,8 @@ record SecurityReport(
                 String end = (expires < timeMillis ? "expired" : "expires") + " at " + Instant.ofEpochMilli(expires);
                 problems.add(
                         ports.authorityExpiresFirst()
-                                ? "has a certificate whose authority " + end + "; renew it in tls.ca_file (docs/tls.md)"
+                                ? "has a certificate whose authority " + end
+                                        + "; renew it in tls.ca_file (docs/guides/tls.md)"
                                 : "has a certificate that " + end + "; replace tls.cert_file and tls.key_file");
             }
         });

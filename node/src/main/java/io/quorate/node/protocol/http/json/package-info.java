@@ -2,8 +2,8 @@
 /**
  * What does a message look like in JSON?
  *
- * <p>Read {@link io.quorate.node.protocol.http.json.Shape} first. {@code JsonInput}, {@code JsonOutput} and {@code Schemas}
- * read, write and describe a shape.
+ * <p>Read {@link io.quorate.node.protocol.http.json.Shape} first. {@code JsonInput}, {@code JsonOutput} and
+ * {@code Schemas} read, write and describe a shape.
  */
 @NullMarked
 package io.quorate.node.protocol.http.json;

@@ -2,9 +2,9 @@
 /**
  * How does a request get to the leader from any node?
  *
- * <p>Read {@link io.quorate.node.protocol.rpc.forward.Forwarder} first. {@code ForwardableCall} waits for the local answer, and
- * {@code Hop} asks the leader. {@link io.quorate.node.protocol.rpc.forward.Addressee} admits the request at the leader's peer port.
- * {@code ForwardBudget} limits the memory.
+ * <p>Read {@link io.quorate.node.protocol.rpc.forward.Forwarder} first. {@code ForwardableCall} waits for the local
+ * answer, and {@code Hop} asks the leader. {@link io.quorate.node.protocol.rpc.forward.Addressee} admits the request at
+ * the leader's peer port. {@code ForwardBudget} limits the memory.
  */
 @NullMarked
 package io.quorate.node.protocol.rpc.forward;

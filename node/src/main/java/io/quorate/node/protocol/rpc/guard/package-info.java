@@ -2,8 +2,8 @@
 /**
  * How much memory and time can a request take before a service sees it?
  *
- * <p>Read {@link io.quorate.node.protocol.rpc.guard.RequestGuard} first. {@code RequestParser} limits a single message, and
- * {@code UnfinishedRequests} all messages that no service has got yet.
+ * <p>Read {@link io.quorate.node.protocol.rpc.guard.RequestGuard} first. {@code RequestParser} limits a single message,
+ * and {@code UnfinishedRequests} all messages that no service has got yet.
  */
 @NullMarked
 package io.quorate.node.protocol.rpc.guard;
