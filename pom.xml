@@ -111,6 +111,10 @@
     <testcontainers.version>2.0.5</testcontainers.version>
     <japicmp.version>0.27.0</japicmp.version>
     <jmh.version>1.37</jmh.version>
+
+    <!-- A test with a tag needs another program, and runs in the suite of that name (.ci/suite). The tests of file systems run
+         here too, on those that are at hand. -->
+    <excludedGroups>any() &amp; !filesystems</excludedGroups>
   </properties>
 
   <dependencyManagement>
@@ -597,6 +601,20 @@
       <properties>
         <!-- An option that javac ignores takes the place of the plugin. -->
         <quorate.checks>-XDunchecked</quorate.checks>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Runs only the tests with this tag. -->
+      <id>suite</id>
+      <activation>
+        <property>
+          <name>suite</name>
+        </property>
+      </activation>
+      <properties>
+        <groups>${suite}</groups>
+        <excludedGroups>none()</excludedGroups>
+        <surefire.reportNameSuffix>${suite}</surefire.reportNameSuffix>
       </properties>
     </profile>
     <profile>

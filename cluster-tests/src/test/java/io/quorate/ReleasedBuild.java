@@ -2,7 +2,6 @@
 package io.quorate;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,7 +9,7 @@ import java.util.Optional;
 
 /**
  * The distributions of the releases, which {@code .ci/released} builds from the history of the repository. They are in
- * the directory that {@code QUORATE_RELEASED} names, or else in the user's cache.
+ * the user's cache.
  */
 public enum ReleasedBuild {
     FIRST("744bd9c", 0),
@@ -29,15 +28,11 @@ public enum ReleasedBuild {
         return featureLevel;
     }
 
-    /** Returns its directory. If it is missing, the test is skipped, or fails if {@code QUORATE_RELEASED} is set. */
     public Path directory() {
-        Optional<Path> named =
-                Optional.ofNullable(System.getenv("QUORATE_RELEASED")).map(Path::of);
-        Path directory = named.orElseGet(ReleasedBuild::cache).resolve(commit);
-        boolean isThere = Files.isExecutable(directory.resolve("bin").resolve("quorate"));
-        String missing = "there is no distribution in " + directory + "; .ci/released makes it, once";
-        assertTrue(isThere || named.isEmpty(), missing);
-        assumeTrue(isThere, missing);
+        Path directory = cache().resolve(commit);
+        assertTrue(
+                Files.isExecutable(directory.resolve("bin").resolve("quorate")),
+                "there is no distribution in " + directory + "; .ci/released makes it, once");
         return directory;
     }
 

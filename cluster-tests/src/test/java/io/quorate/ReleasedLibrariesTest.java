@@ -31,6 +31,7 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Compares the public types in the released jars with those of this build. */
 @DisplayName("A Java program that was written against a release")
+@Tag("releases")
 class ReleasedLibrariesTest {
     static Stream<Arguments> libraries() {
         Stream<Arguments> ofAll = Stream.of(ReleasedBuild.values())

@@ -2,7 +2,6 @@
 package io.quorate.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -86,6 +86,7 @@ class CompletionTest {
 
     @Test
     @DisplayName("works in zsh")
+    @Tag("tools")
     void zsh() throws Exception {
         // zsh only completes on a terminal, so one zsh provides a terminal for another.
         String script = """
@@ -132,6 +133,7 @@ class CompletionTest {
         "quorate topic create app, ''"
     })
     @DisplayName("works in fish")
+    @Tag("tools")
     void fish(String typed, String offered) throws Exception {
         String script = ". ./completion.fish; complete -C $argv[1]";
 
@@ -156,13 +158,7 @@ class CompletionTest {
         environment.put("HOME", directory.toString());
         environment.put("INPUTRC", "/dev/null");
         environment.put("TERM", "dumb");
-        Process process;
-        try {
-            process = builder.start();
-        } catch (IOException e) {
-            assumeTrue(false, shell.get(0) + " is not installed");
-            throw e;
-        }
+        Process process = builder.start();
         process.getOutputStream().write(input.getBytes(StandardCharsets.UTF_8));
         process.getOutputStream().close();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @DisplayName("A read with curl, directly and behind nginx and haproxy with their defaults,")
 @Timeout(300)
+@Tag("tools")
 class BrokenReadLiveTest {
     /** Together far more than the buffers of all sockets and pipes on the way. */
     private static final int RECORDS = 3_000;

@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -29,6 +30,7 @@ import org.slf4j.LoggerFactory;
 /** Uses three real processes with nothing but curl. */
 @DisplayName("curl")
 @Timeout(300)
+@Tag("tools")
 class CurlLiveTest {
     private static final Logger LOG = LoggerFactory.getLogger(CurlLiveTest.class);
     private static final int RECORDS = Integer.getInteger("curl.records", 30);

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.live;
 
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assumptions.abort;
-
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -66,10 +63,7 @@ record ReverseProxy(String name, Process process, int port) implements AutoClose
                 .filter(Files::isExecutable)
                 .map(Path::toString)
                 .findFirst()
-                .orElseGet(() -> {
-                    assertNotEquals("1", System.getenv("QUORATE_REQUIRE_TOOLS"), program + " is not installed");
-                    return abort(program + " is not installed");
-                });
+                .orElseThrow(() -> new AssertionError(program + " is not installed"));
     }
 
     String address() {

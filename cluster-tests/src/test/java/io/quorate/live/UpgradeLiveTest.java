@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,6 +45,7 @@ import org.slf4j.LoggerFactory;
 /** Runs nodes and clients of each release together with those of this build, each from its own jars. */
 @DisplayName("A cluster of an earlier release")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
+@Tag("releases")
 class UpgradeLiveTest {
     private static final Logger LOG = LoggerFactory.getLogger(UpgradeLiveTest.class);
 

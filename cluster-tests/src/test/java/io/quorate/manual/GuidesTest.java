@@ -16,6 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicContainer;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @DisplayName("The guides")
 @EnabledOnOs(OS.LINUX)
 @Timeout(600)
+@Tag("guides")
 class GuidesTest {
     /** The README comes last: it kills a node. */
     private static final List<String> GUIDES = List.of(

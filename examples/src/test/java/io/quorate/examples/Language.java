@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.examples;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.testkit.TestNode;
 import java.io.IOException;
@@ -44,15 +43,13 @@ enum Language {
         this.command = command;
     }
 
-    /** Builds the programs once. Without the tools the test is skipped, but in CI it fails. */
+    /** Builds the programs once. */
     void prepare() throws Exception {
         if (built) {
             return;
         }
         try (Program look = new Program(List.of("bash", "-c", probe))) {
-            boolean installed = look.finish() == 0;
-            assertTrue(installed || System.getenv("QUORATE_REQUIRE_EXAMPLES") == null, "needs " + needs);
-            assumeTrue(installed, "needs " + needs);
+            assertEquals(0, look.finish(), "needs " + needs);
         }
         try (Program building = new Program(List.of("bash", "-c", build))) {
             building.succeed();

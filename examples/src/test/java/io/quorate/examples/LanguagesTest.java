@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @WithQuorate(nodes = 3, http = true, settings = "raft.election_timeout_ticks=50")
 @DisabledOnOs(OS.WINDOWS)
 @Timeout(300)
+@Tag("languages")
 class LanguagesTest {
     private final TestCluster cluster;
 

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @WithQuorate(http = true, secure = true)
 @DisabledOnOs(OS.WINDOWS)
 @Timeout(300)
+@Tag("languages")
 class LoginTest {
     @ParameterizedTest(name = "{0}")
     @EnumSource

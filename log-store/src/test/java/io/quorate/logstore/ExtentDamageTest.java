@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Disks fail in sectors and extents. {@code -Dextents.scale=50} runs fifty times as many seeds. */
 @DisplayName("A log of random sizes, on the simulated disk and on real file systems,")
+@Tag("filesystems")
 class ExtentDamageTest {
     @RegisterExtension
     static final Volumes VOLUMES = new Volumes();

@@ -25,6 +25,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** The contract of {@link Disk} and {@link DiskFile}. A simulation proves only as much as its disk keeps this. */
 @DisplayName("Every disk")
+@Tag("filesystems")
 class DiskContractTest {
     @RegisterExtension
     static final Volumes VOLUMES = new Volumes();

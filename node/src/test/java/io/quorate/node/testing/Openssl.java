@@ -2,7 +2,6 @@
 package io.quorate.node.testing;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.wire.tls.Pem;
@@ -14,7 +13,6 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Assumptions;
 
 /** Issues and judges certificates as a company's own authority would. NAME stands for NAME.crt and NAME.key. */
 public final class Openssl {
@@ -25,13 +23,9 @@ public final class Openssl {
     private final Path directory;
     private String output = "";
 
-    /** Skips the test if OpenSSL 3 is not installed. */
     public Openssl(Path directory) {
         this.directory = directory;
-        if (!succeeds("version") || !output.matches("(?s)OpenSSL [3-9].*")) {
-            assertNotEquals("1", System.getenv("QUORATE_REQUIRE_TOOLS"), "openssl 3 is not installed");
-            Assumptions.abort("openssl 3 is not installed");
-        }
+        assertTrue(succeeds("version") && output.matches("(?s)OpenSSL [3-9].*"), "needs OpenSSL 3: " + output);
     }
 
     /** Makes a key. Without this call, a name gets a P-256 key with its first certificate. */

@@ -3,7 +3,6 @@ package io.quorate.wire.tls;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,9 +14,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.util.List;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -76,6 +75,7 @@ class PemTest {
 
     @Test
     @DisplayName("of the authority pass OpenSSL's strict checks")
+    @Tag("tools")
     void strict() throws InterruptedException {
         Pem.write(directory.resolve("ca"), AUTHORITY.own().chain());
 
@@ -92,6 +92,7 @@ class PemTest {
                 "genrsa -traditional -out key 1024",
                 "genrsa -out key 1024"
             })
+    @Tag("tools")
     void keysOfOpenssl(String command) throws InterruptedException {
         openssl(command);
         openssl("req -x509 -key key -subj /CN=other -out crt");
@@ -108,6 +109,7 @@ class PemTest {
         "genpkey -algorithm ed25519, holds a key of the type Ed25519",
         "genpkey -algorithm rsa-pss -pkeyopt rsa_keygen_bits:1024, holds a key of the type RSA-PSS"
     })
+    @Tag("tools")
     void unusableKeys(String command, String problem) throws InterruptedException {
         openssl(command + " -out other");
 
@@ -126,6 +128,7 @@ class PemTest {
         "pkey -in key -ec_param_enc explicit, explicit parameters, key",
         "ec -in key -param_enc explicit, explicit parameters, key"
     })
+    @Tag("tools")
     void converted(String command, String form, String replaced) throws InterruptedException {
         openssl(command + " -out other");
         Path other = directory.resolve("other");
@@ -141,6 +144,7 @@ class PemTest {
 
     @Test
     @DisplayName("that are a Java key store are refused with the commands that convert it")
+    @Tag("tools")
     void keyStore() throws Exception {
         KeyStore store = KeyStore.getInstance("JKS");
         store.load(null, null);
@@ -161,6 +165,7 @@ class PemTest {
     @ParameterizedTest(name = "{1}")
     @DisplayName("are refused by name if the certificate has a form of EC key that Java cannot read:")
     @CsvSource({"-param_enc explicit, explicit parameters", "-conv_form compressed, compressed"})
+    @Tag("tools")
     void keyInCertificate(String option, String form) throws InterruptedException {
         openssl("ec -in key " + option + " -out odd");
         openssl("req -x509 -key odd -subj /CN=other -out crt");
@@ -175,6 +180,7 @@ class PemTest {
 
     @Test
     @DisplayName("are refused by name if they are empty, a request, or have their line ends written out")
+    @Tag("tools")
     void mistakes() throws IOException, InterruptedException {
         openssl("req -new -key key -subj /CN=other -out request");
         assertTrue(refusalOf("request").contains("a request for a certificate"));
@@ -214,9 +220,6 @@ class PemTest {
         if (words[0].equals("keytool")) {
             words[0] =
                     Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
-        } else if (!hasOpenssl()) {
-            assertNotEquals("1", System.getenv("QUORATE_REQUIRE_TOOLS"), "openssl 3 is not installed");
-            Assumptions.abort("openssl 3 is not installed");
         }
         try {
             Process process = new ProcessBuilder(words)
@@ -227,15 +230,6 @@ class PemTest {
             assertEquals(0, process.waitFor(), output);
         } catch (IOException unknown) {
             throw new AssertionError("cannot run " + command, unknown);
-        }
-    }
-
-    private static boolean hasOpenssl() {
-        try {
-            Process version = new ProcessBuilder("openssl", "version").start();
-            return new String(version.getInputStream().readAllBytes(), UTF_8).matches("(?s)OpenSSL [3-9].*");
-        } catch (IOException missing) {
-            return false;
         }
     }
 }

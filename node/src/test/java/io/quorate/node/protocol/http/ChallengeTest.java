@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,6 +73,7 @@ class ChallengeTest {
     @ParameterizedTest(name = "{index}")
     @MethodSource("programs")
     @DisplayName("lets wget, curl --anyauth and Python's urllib log in with a password:")
+    @Tag("tools")
     void program(List<String> command) throws Exception {
         String output = SecuredNode.run(command);
 

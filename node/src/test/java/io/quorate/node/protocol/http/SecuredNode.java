@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -125,15 +124,9 @@ final class SecuredNode implements AutoCloseable {
         return CertifiedKey.read(certificate, key);
     }
 
-    /** Returns the output of a program. Skips the test if the program is missing, unless tools are required. */
+    /** Returns the output of a program. */
     static String run(List<String> command) throws IOException {
-        Process process;
-        try {
-            process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        } catch (IOException missing) {
-            assumeTrue("1".equals(System.getenv("QUORATE_REQUIRE_TOOLS")), command.get(0) + " is not installed");
-            throw missing;
-        }
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         return new String(process.getInputStream().readAllBytes(), UTF_8);
     }
 

@@ -14,6 +14,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,6 +73,7 @@ class TokenLifeTest {
 
     @Test
     @DisplayName("ends for good the tokens that were made with a SAN when the user loses it, and no others")
+    @Tag("tools")
     void san() throws Exception {
         node.admin.post("/v1/users", "{'user': 'shop', 'sans': ['dns:shop.example', 'dns:other.example']}");
         Visitor bySan = node.visitor("", node.issueFor("shop.example"));

@@ -27,6 +27,7 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 @DisplayName("A node with certificates from a company's authority")
+@Tag("tools")
 class CompanyAuthorityTest {
     private static final String NODE = "subjectAltName=URI:urn:quorate:c:node:1,DNS:log-1.example";
     private static final String USER = "subjectAltName=URI:urn:quorate:c:user:ann";
