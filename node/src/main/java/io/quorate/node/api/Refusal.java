@@ -69,6 +69,33 @@ public record Refusal(Reason reason, String message, Map<String, String> metadat
         return new Refusal(reason, message, Map.of(), -1);
     }
 
+    /** The refusal after an exception, whose details only the log gets. */
+    public static Refusal internalError() {
+        return of(Reason.INTERNAL, "internal error; the server's log has the details");
+    }
+
+    /**
+     * Whether the same request may succeed later or at another node, and is safe to send.
+     *
+     * @param repeatable whether it is harmless if the request is carried out twice
+     */
+    public boolean retryMayHelp(boolean repeatable) {
+        return switch (reason) {
+            case LEADERSHIP_LOST -> repeatable;
+            case INTERNAL -> false;
+            case NOT_LEADER,
+                    NO_LEADER,
+                    NO_QUORUM,
+                    SHUTTING_DOWN,
+                    REPLICA_FAILED,
+                    CORRUPT_REPLICA,
+                    OVERLOADED,
+                    QUOTA_EXCEEDED,
+                    DISK_FULL -> true;
+            default -> retryAfterMillis >= 0;
+        };
+    }
+
     /** Returns a copy with this metadata entry, which replaces any entry with the same key. */
     public Refusal with(String key, String value) {
         TreeMap<String, String> more = new TreeMap<>(metadata);

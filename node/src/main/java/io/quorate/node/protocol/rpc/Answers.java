@@ -46,7 +46,7 @@ public final class Answers {
         result.map(toResponse)
                 .ifOkOrElse(
                         response -> send(client, response),
-                        refusal -> client.onError(ErrorMapping.withRetryable(refusal, Retries.mayHelp(refusal, true))));
+                        refusal -> client.onError(ErrorMapping.withRetryable(refusal, refusal.retryMayHelp(true))));
     }
 
     public static <P> void send(StreamObserver<P> client, P response) {

@@ -58,7 +58,7 @@ public final class CallGate implements ServerInterceptor {
     }
 
     public static Refusal internalError() {
-        return Refusal.of(Reason.INTERNAL, "internal error; the server's log has the details");
+        return Refusal.internalError();
     }
 
     public static Refusal starting() {

@@ -49,12 +49,12 @@ public final class ErrorMapping {
 
     /** The status for a request that may do harm if it is carried out twice. */
     public static StatusRuntimeException toStatus(Refusal refusal) {
-        return withRetryable(refusal, Retries.mayHelp(refusal, false));
+        return withRetryable(refusal, refusal.retryMayHelp(false));
     }
 
     /** @param request the refused message, which decides whether an unknown outcome is retryable */
     public static StatusRuntimeException toStatus(Refusal refusal, Object request) {
-        return withRetryable(refusal, Retries.mayHelp(refusal, Retries.isRepeatable(request)));
+        return withRetryable(refusal, refusal.retryMayHelp(Retries.isRepeatable(request)));
     }
 
     /** The status for a caller that has decided itself whether a retry is safe and may help. */

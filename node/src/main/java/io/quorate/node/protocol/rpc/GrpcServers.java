@@ -3,6 +3,7 @@ package io.quorate.node.protocol.rpc;
 
 import io.grpc.ServerCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.quorate.node.door.stream.UnreadBudget;
 import java.net.SocketAddress;
 import java.util.concurrent.TimeUnit;
 

@@ -17,6 +17,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.v1.LogServiceGrpc;
 import java.util.Optional;
 import java.util.function.Function;
@@ -35,11 +36,6 @@ public final class UnreadAnswers implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(UnreadAnswers.class);
     private static final Context.Key<UnreadBudget.Account> ACCOUNT = Context.key("unread");
 
-    /** Overhead per message, for the objects of gRPC and Netty and for rounded buffer sizes. */
-    private static final int MESSAGE_BYTES = 512;
-
-    private static final int ROUNDING_DIVISOR = 8;
-
     private final UnreadBudget budget;
     private final Function<Attributes, Optional<ClientStream>> streams;
 
@@ -56,11 +52,6 @@ public final class UnreadAnswers implements ServerInterceptor {
     /** The account of the current call. */
     public static UnreadBudget.Account account() {
         return ACCOUNT.get();
-    }
-
-    /** Memory that a message of this size takes until it is sent. */
-    public static long footprint(long messageBytes) {
-        return MESSAGE_BYTES + messageBytes + messageBytes / ROUNDING_DIVISOR;
     }
 
     /** Whether the method is declared to have no side effects. */
@@ -100,7 +91,7 @@ public final class UnreadAnswers implements ServerInterceptor {
             if (ended) {
                 return;
             }
-            long bytes = footprint(((MessageLite) message).getSerializedSize());
+            long bytes = UnreadBudget.footprint(((MessageLite) message).getSerializedSize());
             if (mayEnd && getMethodDescriptor().getType().serverSendsOneMessage() && !account.admits(bytes)) {
                 end(budget.refusal());
                 return;

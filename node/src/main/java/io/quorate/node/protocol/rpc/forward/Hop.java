@@ -10,9 +10,9 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.door.access.Caller;
+import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.UnreadAnswers;
-import io.quorate.node.protocol.rpc.UnreadBudget;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -77,7 +77,7 @@ final class Hop<Q, P> extends ClientCall.Listener<P> {
 
     /** Waits for its turn like a local read. It keeps no reservation, because the next record may never come. */
     private boolean hasRoom() {
-        if (!client.isReady() || !unread.reserve(UnreadAnswers.footprint(EXPECTED_RESPONSE_BYTES), this::pull)) {
+        if (!client.isReady() || !unread.reserve(UnreadBudget.footprint(EXPECTED_RESPONSE_BYTES), this::pull)) {
             return false;
         }
         unread.cancelReservation();
@@ -90,7 +90,7 @@ final class Hop<Q, P> extends ClientCall.Listener<P> {
         if (ended) {
             return;
         }
-        if (!unary && !unread.admits(UnreadAnswers.footprint(((MessageLite) response).getSerializedSize()))) {
+        if (!unary && !unread.admits(UnreadBudget.footprint(((MessageLite) response).getSerializedSize()))) {
             endRead(budget.refusal());
             return;
         }

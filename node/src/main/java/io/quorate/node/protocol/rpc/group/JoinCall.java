@@ -11,7 +11,6 @@ import io.quorate.node.api.Result;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
-import io.quorate.node.protocol.rpc.Retries;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.v1.JoinRequest;
 import io.quorate.v1.JoinResponse;
@@ -130,7 +129,7 @@ final class JoinCall implements StreamObserver<JoinRequest>, GroupMembers.Sink {
         if (!ended) {
             end();
             // The member chooses its id, so a repeated hello adds no second member.
-            client.onError(ErrorMapping.withRetryable(refusal, Retries.mayHelp(refusal, true)));
+            client.onError(ErrorMapping.withRetryable(refusal, refusal.retryMayHelp(true)));
         }
     }
 

@@ -21,7 +21,6 @@ import io.quorate.node.protocol.rpc.ClientStream;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.NetworkThread;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
-import io.quorate.node.protocol.rpc.Retries;
 import io.quorate.node.seam.Clock;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -200,7 +199,7 @@ public final class RequestGuard {
          */
         private void refuse(Refusal refusal, Optional<ClientStream> stream) {
             // Earlier requests of a stream may still take effect, so its client must not be invited to repeat them.
-            StatusRuntimeException status = !singleRequest && Retries.mayHelp(refusal, true)
+            StatusRuntimeException status = !singleRequest && refusal.retryMayHelp(true)
                     ? ErrorMapping.brokenOff(refusal)
                     : ErrorMapping.toStatus(refusal);
             ServerCall.Listener<Q> cancelled = service;

@@ -16,7 +16,6 @@ import io.quorate.node.door.quota.Tenant;
 import io.quorate.node.protocol.rpc.Answers;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
-import io.quorate.node.protocol.rpc.Retries;
 import io.quorate.v1.AppendSessionBatch;
 import io.quorate.v1.AppendSessionOpen;
 import io.quorate.v1.AppendSessionOpened;
@@ -285,7 +284,7 @@ final class AppendSession {
 
     /** Ends the session at once. */
     void refuse(Refusal refusal) {
-        end(refusal, Retries.mayHelp(refusal, true));
+        end(refusal, refusal.retryMayHelp(true));
     }
 
     private void end(Refusal refusal, boolean retryMayHelp) {
@@ -326,7 +325,7 @@ final class AppendSession {
         @Override
         public void onRefused(Refusal refusal) {
             onAnswered();
-            end(refusal.with("request_id", receipt.requestId()), Retries.mayHelp(refusal, receipt.idempotent()));
+            end(refusal.with("request_id", receipt.requestId()), refusal.retryMayHelp(receipt.idempotent()));
         }
 
         private void onAnswered() {

@@ -5,11 +5,10 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
-import io.quorate.node.protocol.rpc.Retries;
-import io.quorate.node.protocol.rpc.UnreadBudget;
 import io.quorate.v1.LaneEnd;
 import io.quorate.v1.MultiReadRequest;
 import io.quorate.v1.MultiReadResponse;
@@ -141,7 +140,7 @@ final class MultiReadCall
 
         @Override
         public void onRefused(Refusal refusal) {
-            endLane(number, ErrorMapping.toLaneEnd(refusal, Retries.mayHelp(refusal, true)));
+            endLane(number, ErrorMapping.toLaneEnd(refusal, refusal.retryMayHelp(true)));
         }
 
         @Override

@@ -13,11 +13,10 @@ import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.door.access.Permit;
 import io.quorate.node.door.access.Right;
 import io.quorate.node.door.quota.Tenant;
+import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.Answers;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
-import io.quorate.node.protocol.rpc.UnreadAnswers;
-import io.quorate.node.protocol.rpc.UnreadBudget;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
@@ -151,7 +150,7 @@ final class PartitionRead implements ReadSink, DecodeTurns.Reader {
             unread.cancelReservation();
             return true;
         }
-        return meter.mayFetch(sizeBytes) && unread.reserve(UnreadAnswers.footprint(sizeBytes), this::resume);
+        return meter.mayFetch(sizeBytes) && unread.reserve(UnreadBudget.footprint(sizeBytes), this::resume);
     }
 
     @Override

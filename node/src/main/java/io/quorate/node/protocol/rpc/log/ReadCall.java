@@ -5,7 +5,6 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.ErrorMapping;
-import io.quorate.node.protocol.rpc.Retries;
 import io.quorate.node.protocol.rpc.UnreadAnswers;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
@@ -61,7 +60,7 @@ final class ReadCall implements PartitionRead.Outlet, OpenStreams.Call {
 
     @Override
     public void onRefused(Refusal refusal) {
-        client.onError(ErrorMapping.withRetryable(refusal, Retries.mayHelp(refusal, true)));
+        client.onError(ErrorMapping.withRetryable(refusal, refusal.retryMayHelp(true)));
         end();
     }
 

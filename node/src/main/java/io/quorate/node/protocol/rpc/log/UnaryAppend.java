@@ -13,7 +13,6 @@ import io.quorate.node.protocol.rpc.Answers;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
-import io.quorate.node.protocol.rpc.Retries;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.AppendResponse;
 import io.quorate.wire.BatchHeader;
@@ -124,6 +123,6 @@ final class UnaryAppend implements AppendListener {
     @Override
     public void onRefused(Refusal refusal) {
         tenant.onAnswered(chargedBytes);
-        client.onError(ErrorMapping.withRetryable(refusal, Retries.mayHelp(refusal, receipt.idempotent())));
+        client.onError(ErrorMapping.withRetryable(refusal, refusal.retryMayHelp(receipt.idempotent())));
     }
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.protocol.rpc;
+package io.quorate.node.door.stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.protocol.rpc.UnreadBudget.Account;
+import io.quorate.node.door.stream.UnreadBudget.Account;
 import io.quorate.node.testing.TimedLoop;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.protocol.rpc;
+package io.quorate.node.door.stream;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the memory of responses that clients have not read yet (promise P9 in the README). gRPC keeps a response until
- * its client reads it, which may be never. Event loop only.
+ * Limits the memory of responses that clients have not read yet (promise P9 in the README). A protocol keeps a response
+ * until its client reads it, which may be never. Event loop only.
  *
  * <p>Each call has an account. A read reserves room before it gets records, and waits if there is none. <em>Prompt</em>
  * reads go first: their clients read the last response at once. Among the others, the oldest and the newest waiting
@@ -54,6 +54,10 @@ public final class UnreadBudget {
      */
     static final int RESERVATION_DIVISOR = 32;
 
+    /** Overhead per message, for the objects of the network's libraries and for rounded buffer sizes. */
+    private static final int MESSAGE_BYTES = 512;
+
+    private static final int ROUNDING_DIVISOR = 8;
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long WARN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long RETRY_MILLIS = 1_000;
@@ -88,6 +92,11 @@ public final class UnreadBudget {
         this.loop = loop;
     }
 
+    /** Memory that a message of this size takes until it is sent. */
+    public static long footprint(long messageBytes) {
+        return MESSAGE_BYTES + messageBytes + messageBytes / ROUNDING_DIVISOR;
+    }
+
     /** Bytes of unread responses, plus the bytes that reads have reserved or hold. */
     public long usedBytes() {
         return usedBytes;
@@ -98,7 +107,7 @@ public final class UnreadBudget {
     }
 
     /** @param call empty if the budget must never end the call */
-    Account open(Optional<Call> call) {
+    public Account open(Optional<Call> call) {
         return new Account(call, null);
     }
 
@@ -326,8 +335,8 @@ public final class UnreadBudget {
             }
         }
 
-        /** Charges a message that was handed to gRPC. */
-        void sent(long bytes) {
+        /** Charges a message that was handed to the socket. */
+        public void sent(long bytes) {
             if (closed) {
                 return;
             }
@@ -343,12 +352,12 @@ public final class UnreadBudget {
             serveSoon();
         }
 
-        boolean hasUnread() {
+        public boolean hasUnread() {
             return unreadBytes > 0;
         }
 
         /** Called when the client has read everything. */
-        void onAllRead() {
+        public void onAllRead() {
             if (unreadBytes > 0) {
                 prompt = loop.clock().nanoTime() - sinceNanos <= GRACE_NANOS;
                 release();
