@@ -6,7 +6,6 @@ import io.quorate.logstore.internal.format.FrameFormat;
 import io.quorate.logstore.internal.inspect.OverlayDisk;
 import io.quorate.logstore.internal.journal.JournaledLog;
 import io.quorate.logstore.internal.log.KnownDamage;
-import io.quorate.logstore.internal.log.SegmentedLog;
 import io.quorate.logstore.io.Disk;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.HardState;
@@ -46,8 +45,8 @@ public final class LogStore implements AutoCloseable {
     /** The initial value of a digest. */
     public static final long DIGEST_OF_NOTHING = FrameFormat.NO_ENTRIES;
 
-    /** {@link #expect} ignores fewer bytes than this. */
-    public static final int WORTH_EXPECTING_BYTES = SegmentedLog.WORTH_EXPECTING_BYTES;
+    /** Has no meaning, like {@link #expect}. */
+    public static final int WORTH_EXPECTING_BYTES = 256 << 10;
 
     private static final int IN_MEMORY_BUFFER_BYTES = 64 << 10;
     private static final RecoveryReport WITHOUT_FILES = new RecoveryReport(false, 0, -1, false, 0, 0, 0, 0);
@@ -323,16 +322,8 @@ public final class LogStore implements AutoCloseable {
         return writes.sealActiveSegment();
     }
 
-    /**
-     * A hint that these entries will probably follow the ones that are being appended or forced. Large ones are copied
-     * and checksummed in the background while the disk is busy. Nothing is written, and correctness never depends on
-     * it. Any thread.
-     *
-     * @param entries must not be changed afterwards
-     */
-    public void expect(List<LogEntry> entries) {
-        files.ifMade().ifPresent(now -> now.log().expect(entries));
-    }
+    /** Does nothing: the store takes no hints about the next entries. It exists for programs that call it. */
+    public void expect(List<LogEntry> entries) {}
 
     /** Makes everything written so far durable. The first failure is final: every later call throws as well. */
     public void force() {

@@ -62,8 +62,6 @@ public final class SegmentedLog {
 
     /** Zeros cost a write and a force of their own, so they pay only for a log that is flushed often. */
     private static final int FLUSHES_BEFORE_ZEROS = 32;
-    /** Below this size, copying here is faster than waking the background thread. */
-    public static final int WORTH_EXPECTING_BYTES = 256 << 10;
 
     private final Disk disk;
     private final Path directory;
@@ -96,9 +94,6 @@ public final class SegmentedLog {
 
     /** The cut that undoes a refused append. It must run before the next write; see {@link #takeBack}. */
     private Optional<PlannedCut> pendingUndo = Optional.empty();
-
-    /** The end of the active segment after the running append. */
-    private volatile long plannedEnd;
 
     public SegmentedLog(
             Disk disk,
@@ -140,7 +135,6 @@ public final class SegmentedLog {
                 writer.blockBytes(),
                 recycler.collector(active, recovered.activeChecksums()));
         output.resume(tailOf(readerOf(active, activeHandle), tally.extent()), end());
-        this.plannedEnd = end();
         this.zeroFiller = zeroFillerFrom(recovered.zeroedTo(), 0);
         recovered.gone().forEach(recycler::discardLater);
         if (recovered.damage().isEmpty()) {
@@ -318,18 +312,16 @@ public final class SegmentedLog {
     }
 
     private void write(List<LogEntry> entries) throws IOException {
-        plannedEnd = endAfter(entries);
-        LogEntry first = entries.get(0);
-        if (needsNextSegment(end(), frameBytes(first))) {
+        if (needsNextSegment(end(), frameBytes(entries.get(0)))) {
             roll();
         }
-        writer.begin(this, output, end(), first);
+        writer.begin(output, end());
         for (LogEntry entry : entries) {
             int bytes = frameBytes(entry);
             if (needsNextSegment(writer.position(), bytes)) {
                 publish();
                 roll();
-                writer.begin(this, output, end(), entry);
+                writer.begin(output, end());
             }
             long position = writer.position();
             zeroFiller.claim(output.blockEnd(position + bytes));
@@ -353,29 +345,6 @@ public final class SegmentedLog {
 
     private boolean needsNextSegment(long position, int frameBytes) {
         return position + frameBytes > config.segmentBytes() && position > SegmentHeader.BYTES;
-    }
-
-    private long endAfter(List<LogEntry> entries) {
-        long end = end();
-        for (LogEntry entry : entries) {
-            int bytes = frameBytes(entry);
-            end = bytes + (needsNextSegment(end, bytes) ? SegmentHeader.BYTES : end);
-        }
-        return end;
-    }
-
-    /** A hint that these entries will probably follow the running append. Any thread. */
-    public void expect(List<LogEntry> entries) {
-        long bytes = 0;
-        for (LogEntry entry : entries) {
-            bytes += entry.payload().size();
-        }
-        if (bytes < WORTH_EXPECTING_BYTES) {
-            return;
-        }
-        long end = plannedEnd;
-        long start = needsNextSegment(end, frameBytes(entries.get(0))) ? SegmentHeader.BYTES : end;
-        writer.expect(this, entries, (int) (start & writer.blockBytes() - 1), background);
     }
 
     private void publish() throws IOException {
@@ -415,7 +384,6 @@ public final class SegmentedLog {
             return false;
         }
         roll();
-        plannedEnd = end();
         return true;
     }
 

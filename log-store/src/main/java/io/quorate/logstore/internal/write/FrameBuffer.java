@@ -3,20 +3,13 @@ package io.quorate.logstore.internal.write;
 
 import io.quorate.logstore.internal.format.FrameFormat;
 import io.quorate.logstore.internal.format.SectorChecksums;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
-import java.util.List;
 import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The memory in which frames are assembled before they are written. A payload is copied and checksummed in one pass:
- * its checksum is combined from the checksums of the sectors that it fills.
- *
- * <p>{@link #putAhead} copies expected payloads to their future places, and {@link #put} then skips the copy. One
- * thread at a time.
+ * its checksum is combined from the checksums of the sectors that it fills. One thread at a time.
  */
 final class FrameBuffer {
     /** A piece of this size stays in the processor's L1 cache between copy and checksum. A multiple of a sector. */
@@ -27,9 +20,6 @@ final class FrameBuffer {
      * memory. Otherwise it gets a piece per 4 KiB, and may have to split the write.
      */
     private static final int LARGE_PAGE_BYTES = 2 << 20;
-
-    /** The maximum number of payloads that are copied ahead. The gain comes from a few large ones. */
-    private static final int MAX_AHEAD = 64;
 
     private static final byte[] ZEROS = new byte[FrameFormat.ALIGNMENT];
 
@@ -44,13 +34,6 @@ final class FrameBuffer {
 
     /** The place in {@link #sectorChecksums} of the last payload's first checksum. */
     private int firstSector;
-
-    private final @Nullable Payload[] ahead = new Payload[MAX_AHEAD];
-    private final int[] aheadAt = new int[MAX_AHEAD];
-    private final int[] aheadChecksums = new int[MAX_AHEAD];
-    private final int[] aheadFirstSectors = new int[MAX_AHEAD];
-    private int aheadCount;
-    private int aheadNext;
 
     /**
      * Allocates the buffer.
@@ -75,46 +58,10 @@ final class FrameBuffer {
     void clear() {
         bytes.clear();
         sectorCount = 0;
-        Arrays.fill(ahead, 0, aheadCount, null);
-        aheadCount = 0;
-        aheadNext = 0;
-    }
-
-    /** Clears the buffer and copies the first payloads to their places, for frames that begin at {@code start}. */
-    void putAhead(List<LogEntry> entries, int start) {
-        clear();
-        int at = start;
-        for (LogEntry entry : entries) {
-            Payload payload = entry.payload();
-            int frameBytes = FrameFormat.paddedBytes(FrameFormat.HEADER_BYTES + payload.size());
-            if (aheadCount == MAX_AHEAD || frameBytes > bytes.capacity() - at) {
-                break;
-            }
-            bytes.position(at + FrameFormat.HEADER_BYTES);
-            aheadAt[aheadCount] = bytes.position();
-            aheadFirstSectors[aheadCount] = sectorCount;
-            aheadChecksums[aheadCount] = copy(payload);
-            ahead[aheadCount] = payload;
-            aheadCount++;
-            at += frameBytes;
-        }
-        bytes.clear();
     }
 
     /** Adds a payload and its padding, and returns their checksum. They must fit. */
-    @SuppressWarnings("ReferenceEquality") // Comparing the bytes would cost as much as copying them.
     int put(Payload payload) {
-        if (aheadNext < aheadCount) {
-            if (ahead[aheadNext] == payload && aheadAt[aheadNext] == bytes.position()) {
-                bytes.position(bytes.position() + FrameFormat.paddedBytes(payload.size()));
-                firstSector = aheadFirstSectors[aheadNext];
-                return aheadChecksums[aheadNext++];
-            }
-            // This payload was not expected, so the remaining prepared ones are overwritten.
-            Arrays.fill(ahead, aheadNext, aheadCount, null);
-            aheadCount = aheadNext;
-            sectorCount = aheadFirstSectors[aheadNext];
-        }
         firstSector = sectorCount;
         return copy(payload);
     }

@@ -10,14 +10,12 @@ import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes entries as frames and writes them in large pieces. This is the implementation of {@code WriteBuffer}.
  *
- * <p>A write is {@link #begin}, then {@link #put} for each entry, then {@link #finish}. One thread at a time, except
- * for {@link #expect}.
+ * <p>A write is {@link #begin}, then {@link #put} for each entry, then {@link #finish}. One thread at a time.
  */
 public final class FrameWriter {
     private static final byte[] PADDING = new byte[Disk.MAX_DIRECT_BLOCK_BYTES];
@@ -27,10 +25,9 @@ public final class FrameWriter {
     private final int readBlockBytes;
     private final Scratches scratches;
     private final FrameFormat.Header header = new FrameFormat.Header();
-    private final FrameBufferAhead next;
     private final byte[] tailCopy;
-    private FrameBuffer buffer;
-    private ByteBuffer bytes;
+    private final FrameBuffer buffer;
+    private final ByteBuffer bytes;
     private @Nullable SegmentOutput output;
     private long position;
 
@@ -47,15 +44,9 @@ public final class FrameWriter {
         this.readBlockBytes = readBlockBytes;
         this.scratches = new Scratches(readBlockBytes);
         this.capacityBytes = capacityBytes + blockBytes - 1 & -blockBytes;
-        next = new FrameBufferAhead(this.capacityBytes, blockBytes);
         tailCopy = new byte[blockBytes];
         buffer = new FrameBuffer(this.capacityBytes, blockBytes);
         bytes = buffer.bytes();
-    }
-
-    private void use(FrameBuffer newBuffer) {
-        buffer = newBuffer;
-        bytes = newBuffer.bytes();
     }
 
     public int capacityBytes() {
@@ -77,21 +68,6 @@ public final class FrameWriter {
         return scratches;
     }
 
-    /**
-     * A hint that {@code log} will probably append these entries next. The background copies and checksums them while
-     * the writing thread waits for the disk. Any thread.
-     *
-     * @param entries not empty; must not be changed afterwards
-     * @param start the position of the first frame within its block
-     */
-    public void expect(Object log, List<LogEntry> entries, int start, Background background) {
-        int firstBytes = FrameFormat.paddedBytes(
-                FrameFormat.HEADER_BYTES + entries.get(0).payload().size());
-        if (start + firstBytes <= capacityBytes && next.want(log, entries, start)) {
-            background.run(next::run);
-        }
-    }
-
     /** Copies the bytes of the last block of {@code target} up to {@code end}. Valid until the next call. */
     public byte[] noteTail(SegmentOutput target, long end) {
         target.putTail(ByteBuffer.wrap(tailCopy), end);
@@ -101,23 +77,13 @@ public final class FrameWriter {
     /** Begins to collect frames that belong at {@code start}. */
     public void begin(SegmentOutput target, long start) {
         buffer.clear();
-        startAt(target, start);
-    }
-
-    /** Like {@link #begin(SegmentOutput, long)}, but uses the prepared buffer if {@code log} expected {@code first}. */
-    public void begin(Object log, SegmentOutput target, long start, LogEntry first) throws IOException {
-        use(next.take(log, first.payload(), (int) (start - target.blockStart(start)), buffer));
-        startAt(target, start);
+        output = target;
+        position = target.blockStart(start);
+        target.putTail(bytes, start);
     }
 
     private SegmentOutput output() {
         return requireNonNull(output, "begin was not called");
-    }
-
-    private void startAt(SegmentOutput target, long start) {
-        output = target;
-        position = target.blockStart(start);
-        target.putTail(bytes, start);
     }
 
     /** The file position of the next frame. */

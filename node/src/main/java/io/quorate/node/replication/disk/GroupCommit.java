@@ -127,13 +127,7 @@ public final class GroupCommit {
 
     /** Queues a persist; it is written after the next {@link #kick}. */
     public void add(Target target, Persist persist) {
-        boolean diskIsBusy = enqueue(new Write(target, persist));
-        if (diskIsBusy
-                && persist.sizeBytes() >= LogStore.WORTH_EXPECTING_BYTES
-                && persist.replacement().isEmpty()
-                && persist.truncateFrom().isEmpty()) {
-            target.store().expect(persist.entries());
-        }
+        enqueue(new Write(target, persist));
     }
 
     /**
@@ -155,11 +149,9 @@ public final class GroupCommit {
         enqueue(new Release(target, onReleased));
     }
 
-    /** Returns whether a run is under way. */
-    private boolean enqueue(Job job) {
+    private void enqueue(Job job) {
         synchronized (lock) {
             pending.add(job);
-            return running;
         }
     }
 
