@@ -83,7 +83,6 @@ public final class LocalReplicas {
     /** By group id. */
     private final Map<Long, ReplicaSlot> slots = new LinkedHashMap<>();
 
-    private final OpenReplicas openReplicas = new OpenReplicas();
     private final UnclaimedLogs unclaimed;
 
     /** The replicas that the current round of housekeeping has not reached yet. */
@@ -168,7 +167,6 @@ public final class LocalReplicas {
             return;
         }
         Optional<HostedReplica> replica = slot.replica();
-        openReplicas.remove(slot.wanted.name().groupId());
         slot.state = new HostingState.Ending(slot.failure());
         if (replica.isPresent()) {
             close(slot, replica.get(), toReaders);
@@ -225,7 +223,6 @@ public final class LocalReplicas {
         }
         Wanted wanted = slot.wanted;
         slot.state = new HostingState.Open(partition);
-        openReplicas.put(wanted.name().groupId(), partition);
         RaftCore core = partition.replica().core();
         partition.replica().run(() -> FirstCampaign.schedule(context, wanted, core, slots.size()));
         LOG.debug("{}: opened on {}, last index {}", wanted.name(), context.self(), core.lastIndex());
@@ -520,10 +517,7 @@ public final class LocalReplicas {
 
     /** Delivers a Raft message. Returns false if its member is not open on this node, or the message is damaged. */
     public boolean step(NodeId from, PeerMessage.ForGroup message) {
-        HostedReplica hosted = openReplicas.find(message.groupId());
-        if (hosted == null) {
-            hosted = hosted(message.groupId()).orElse(null);
-        }
+        HostedReplica hosted = hosted(message.groupId()).orElse(null);
         boolean isTaken = hosted != null
                 && hosted.replica().isMeant(message)
                 && hosted.step(MemberId.of(from, message.fromStay()), message.message());
