@@ -6,7 +6,6 @@ import static java.util.Objects.requireNonNull;
 import io.grpc.BindableService;
 import io.grpc.Server;
 import io.quorate.logstore.io.NioDisk;
-import io.quorate.logstore.io.ReadOnlyNioDisk;
 import io.quorate.node.NodeRuntime;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.api.NodeApi;
@@ -17,7 +16,6 @@ import io.quorate.node.door.access.AccessGuard;
 import io.quorate.node.door.access.Caller;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.peer.GrpcTransport;
-import io.quorate.node.protocol.peer.PeerCodec;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.ClusterGrpcService;
 import io.quorate.node.protocol.rpc.ErrorMapping;
@@ -27,7 +25,6 @@ import io.quorate.node.protocol.rpc.log.LogGrpcService;
 import io.quorate.node.protocol.rpc.security.SecurityGrpcService;
 import io.quorate.node.protocol.tls.NodeTls;
 import io.quorate.node.replication.group.ReplicaObserver;
-import io.quorate.node.replication.warmup.LeaderChangeWarmup;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.node.server.metrics.NodeMetrics;
 import io.quorate.raft.Prng;
@@ -279,7 +276,7 @@ public final class QuorateServer implements AutoCloseable {
         http.ifPresent(HttpPorts::open);
         clientGate.open();
         loop.execute(() -> health.watch(this::api));
-        workers.background().execute(this::prepare);
+        workers.background().execute(QuorateServer::prepare);
         if (!settings.fileRoom().equals(FileRoom.UNLIMITED)) {
             LOG.info(
                     "node {} may have {} files open (ulimit -n): up to {} logs keep theirs open at a time",
@@ -296,17 +293,10 @@ public final class QuorateServer implements AutoCloseable {
                 loop.transport());
     }
 
-    /** Loads and runs the code that the first change of leader needs; see {@link LeaderChangeWarmup}. */
-    private void prepare() {
+    /** Loads and runs the code that the first change of leader needs. */
+    private static void prepare() {
         ErrorMapping.prepare();
         LogGrpcService.prepare();
-        try {
-            LeaderChangeWarmup.play(
-                    new ReadOnlyNioDisk(), options.dataDirectory().resolve("rehearsal"), PeerCodec::thereAndBack);
-        } catch (RuntimeException failed) {
-            // The warm-up is optional, so its failure must not stop the node.
-            LOG.warn("the first change of leader will take longer than the next ones", failed);
-        }
     }
 
     /** Runs on the loop, so that no other task of the node runs during recovery. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.peer;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.internal.v1.AppendEntries;
 import io.quorate.internal.v1.Entry;
 import io.quorate.internal.v1.GroupMessage;
@@ -86,15 +85,6 @@ public final class PeerCodec {
                 .setTerm(message.term());
         message.deliverTo(ANYONE, new Encoder(frame));
         return frame.build();
-    }
-
-    /** Encodes and decodes a message, as if it had been sent to another node. */
-    public static PeerMessage.ForGroup thereAndBack(PeerMessage.ForGroup message) {
-        try {
-            return decode(GroupMessage.parseFrom(encode(message).toByteString()));
-        } catch (MalformedMessageException | InvalidProtocolBufferException impossible) {
-            throw new IllegalStateException("cannot decode a message that was just encoded", impossible);
-        }
     }
 
     public static PeerMessage.ForGroup decode(GroupMessage frame) throws MalformedMessageException {

@@ -12,8 +12,6 @@ import io.quorate.node.api.GroupApi;
  */
 public record GroupName(long groupId, String topic, int partition) {
     public static final GroupName METADATA = new GroupName(0, "", 0);
-    /** The group with which a starting node warms up. It is on no disk and in no registry. */
-    public static final GroupName WARMUP = new GroupName(Long.MAX_VALUE, "rehearsal", 0);
 
     /** Whether the group stores consumer groups instead of records. */
     public boolean isCoordinator() {

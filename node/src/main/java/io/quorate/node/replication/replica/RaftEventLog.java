@@ -74,9 +74,6 @@ final class RaftEventLog {
 
     /** @param led whether the member led until now */
     void log(RaftEvent event, boolean led) {
-        if (name.equals(GroupName.WARMUP)) {
-            return;
-        }
         if (changesLeader(event, led) && !name.equals(GroupName.METADATA) && !lines.admit()) {
             LOG.debug("{}: {}: {}", name, self, event);
         } else if (event instanceof RaftEvent.BecameLeader leader) {

@@ -53,7 +53,7 @@ public record ReplicaContext(
         ReplicaObserver observer,
         Features features,
         ReadTurns readTurns) {
-    /** A context without features and with the reader limit for batches of 1 MiB, for the warm-up and for tests. */
+    /** A context without features and with the reader limit for batches of 1 MiB, for tests. */
     public ReplicaContext(
             NodeId self,
             GuardedLoop loop,
