@@ -11,7 +11,6 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.quorate.node.api.ClusterView;
-import io.quorate.node.door.login.Doorway;
 import io.quorate.node.door.login.Origin;
 import io.quorate.node.protocol.http.Backend;
 import io.quorate.node.protocol.http.HttpLimits;
@@ -19,6 +18,7 @@ import io.quorate.node.protocol.http.HttpOptions;
 import io.quorate.node.protocol.http.HttpServer;
 import io.quorate.node.protocol.http.HttpTls;
 import io.quorate.node.protocol.port.RefusedHandshake;
+import io.quorate.node.protocol.rpc.access.TrustedOrigin;
 import io.quorate.node.server.metrics.NodeMetrics;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -52,7 +52,7 @@ final class HttpPorts implements Backend {
 
     private final ServerOptions options;
     private final Entrances entrances;
-    private final Doorway doorway;
+    private final TrustedOrigin trustedOrigin;
     private final int clientPort;
     private final NodeMetrics metrics;
     private final Supplier<CompletableFuture<ClusterView>> view;
@@ -72,13 +72,13 @@ final class HttpPorts implements Backend {
     HttpPorts(
             ServerOptions options,
             Entrances entrances,
-            Doorway doorway,
+            TrustedOrigin trustedOrigin,
             int clientPort,
             NodeMetrics metrics,
             Supplier<CompletableFuture<ClusterView>> view) {
         this.options = options;
         this.entrances = entrances;
-        this.doorway = doorway;
+        this.trustedOrigin = trustedOrigin;
         this.clientPort = clientPort;
         this.metrics = metrics;
         this.view = view;
@@ -171,7 +171,7 @@ final class HttpPorts implements Backend {
 
     @Override
     public void vouch(Metadata headers, SocketAddress client, Optional<SSLSession> session) {
-        doorway.vouch(headers, Origin.of(client, session.orElse(null)));
+        trustedOrigin.vouch(headers, Origin.of(client, session.orElse(null)));
     }
 
     @Override

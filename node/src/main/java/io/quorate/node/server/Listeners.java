@@ -9,16 +9,13 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.quorate.node.NodeSettings;
-import io.quorate.node.cluster.security.Quota;
-import io.quorate.node.door.access.AccessGuard;
-import io.quorate.node.door.access.Caller;
-import io.quorate.node.door.quota.Quotas;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.peer.GrpcTransport;
 import io.quorate.node.protocol.port.OpenCalls;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.GrpcServers;
 import io.quorate.node.protocol.rpc.UnreadAnswers;
+import io.quorate.node.protocol.rpc.access.AccessGuard;
 import io.quorate.node.protocol.rpc.forward.Addressee;
 import io.quorate.node.protocol.rpc.forward.Forwarder;
 import io.quorate.node.protocol.rpc.guard.RequestGuard;
@@ -26,8 +23,6 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Function;
 
 /** Opens the two gRPC ports of a node with their services. */
 final class Listeners {
@@ -47,7 +42,6 @@ final class Listeners {
     private final UnreadBudget unread;
     private final Forwarder forwarder;
     private final AccessGuard access;
-    private final Quotas quotas;
 
     /** The services for clients, behind their gate. The peer port has them too, for forwarded requests. */
     private final List<ServerServiceDefinition> services;
@@ -60,7 +54,6 @@ final class Listeners {
             UnreadBudget unread,
             CallGate clientGate,
             AccessGuard access,
-            Function<String, Quota> quotaOf,
             List<BindableService> services) {
         this.options = options;
         this.entrances = entrances;
@@ -69,17 +62,11 @@ final class Listeners {
         this.transport = transport;
         this.unread = unread;
         this.access = access;
-        this.quotas = new Quotas(loop, Listeners::sender, quotaOf, settings.maxInflightBytes());
         this.forwarder = new Forwarder(settings.clusterId(), transport::forwardChannel, unread);
         clientGate.whenClosed(() -> loop.execute(forwarder::shutDown));
         this.services = services.stream()
                 .map(service -> ServerInterceptors.intercept(service, clientGate))
                 .toList();
-    }
-
-    private static Optional<Quotas.Sender> sender() {
-        Caller caller = Caller.current();
-        return caller.user().map(user -> new Quotas.Sender(user, caller.connection(), caller.isForwarded()));
     }
 
     /** Opens the client port: the services for clients, health and reflection. */
@@ -90,8 +77,8 @@ final class Listeners {
         server.intercept(new OpenCalls(loop, loop, OpenCalls.MAX_CALLS));
         long unfinishedBytes = Math.max(MIN_UNFINISHED_CLIENT_BYTES, settings.maxInflightBytes());
         RequestGuard guard = new RequestGuard(server, loop, loop.clock(), unfinishedBytes);
-        services.forEach(service ->
-                guard.addService(access.forClients(ServerInterceptors.intercept(service, forwarder, quotas))));
+        services.forEach(
+                service -> guard.addService(access.forClients(ServerInterceptors.intercept(service, forwarder))));
         guard.addService(access.forClients(health.service().bindService()));
         guard.addService(
                 access.forClients(ProtoReflectionServiceV1.newInstance().bindService()));
@@ -117,7 +104,7 @@ final class Listeners {
         UnreadAnswers accounting = new UnreadAnswers(unread, loop);
         Addressee self = new Addressee(settings.clusterId(), settings.nodeId());
         for (ServerServiceDefinition service : services) {
-            ServerServiceDefinition checked = access.forPeers(ServerInterceptors.intercept(service, quotas));
+            ServerServiceDefinition checked = access.forPeers(service);
             guard.addService(ServerInterceptors.intercept(checked, accounting, self));
         }
         return open(server, address, "peers");

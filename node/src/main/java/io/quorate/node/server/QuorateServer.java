@@ -10,16 +10,15 @@ import io.quorate.node.NodeRuntime;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.cluster.security.FirstAdministrator;
-import io.quorate.node.cluster.security.Quota;
 import io.quorate.node.cluster.security.SecuritySetup;
-import io.quorate.node.door.access.AccessGuard;
-import io.quorate.node.door.access.Caller;
+import io.quorate.node.door.Door;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.peer.GrpcTransport;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.ClusterGrpcService;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.TopicGrpcService;
+import io.quorate.node.protocol.rpc.access.AccessGuard;
 import io.quorate.node.protocol.rpc.group.GroupGrpcService;
 import io.quorate.node.protocol.rpc.log.LogGrpcService;
 import io.quorate.node.protocol.rpc.security.SecurityGrpcService;
@@ -42,7 +41,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -73,6 +71,7 @@ public final class QuorateServer implements AutoCloseable {
     private final GrpcTransport transport;
     private final CallGate clientGate = new CallGate(this::fail);
     private final CallGate peerGate = new CallGate(this::fail);
+    private final Door door;
     private final AccessGuard access;
     private final LogGrpcService log;
     private final GroupGrpcService groups;
@@ -120,14 +119,11 @@ public final class QuorateServer implements AutoCloseable {
                 tls,
                 prng.split(),
                 () -> metrics.ifPresent(NodeMetrics::onDamagedFrame));
-        this.access = new AccessGuard(
-                settings.clusterId(),
-                loop,
-                workers.login(),
-                random::nextBytes,
-                options.auth().trustedProxies());
+        this.door = new Door(
+                settings.clusterId(), this::api, loop, workers.login(), random::nextBytes, settings.maxInflightBytes());
+        this.access = new AccessGuard(door, random::nextBytes, options.auth().trustedProxies());
         this.log = new LogGrpcService(this::api, loop, workers.decode(), settings.maxTopicBatchBytes());
-        this.groups = new GroupGrpcService(this::api, loop);
+        this.groups = new GroupGrpcService(loop);
         this.unread = new UnreadBudget(options.maxUnreadBytes(), loop);
         this.health = new HealthReporter(loop);
     }
@@ -249,18 +245,10 @@ public final class QuorateServer implements AutoCloseable {
         List<BindableService> services = List.of(
                 log,
                 groups,
-                new TopicGrpcService(this::api),
-                new SecurityGrpcService(
-                        () -> runtime().security(),
-                        () -> Caller.current().login(),
-                        options.auth().maxTokenLifetime(),
-                        loop,
-                        workers.login(),
-                        random::nextBytes),
-                new ClusterGrpcService(this::api, ServerVersion.current()));
-        Function<String, Quota> quotaOf = user -> runtime().security().state().quotaOf(user);
-        Listeners listeners =
-                new Listeners(options, entrances, loop, transport, unread, clientGate, access, quotaOf, services);
+                new TopicGrpcService(),
+                new SecurityGrpcService(options.auth().maxTokenLifetime(), loop, workers.login(), random::nextBytes),
+                new ClusterGrpcService(ServerVersion.current()));
+        Listeners listeners = new Listeners(options, entrances, loop, transport, unread, clientGate, access, services);
         clientServer = listeners.openForClients(health);
         peerServer = listeners.openForPeers(peerGate);
         settings = options.settingsWith(clientServer.getPort(), peerServer.getPort());
@@ -269,7 +257,7 @@ public final class QuorateServer implements AutoCloseable {
         http = metrics.map(counted -> new HttpPorts(
                 options,
                 entrances,
-                access.doorway(),
+                access.trustedOrigin(),
                 clientPort(),
                 counted,
                 () -> CompletableFuture.supplyAsync(() -> api().view(), loop)));
@@ -321,7 +309,7 @@ public final class QuorateServer implements AutoCloseable {
         runtime.start();
         runtimeStarted = true;
         entrances.borrowFiles(runtime::replicaCount);
-        access.open(runtime.security());
+        door.open(runtime.security());
         entrances.auditTo(runtime.security()::audit);
         data.protect(options.tls().isPresent());
     }

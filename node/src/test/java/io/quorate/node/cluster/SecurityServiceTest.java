@@ -9,13 +9,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.cluster.security.AccessLimits;
 import io.quorate.node.cluster.security.Security;
+import io.quorate.node.cluster.security.User;
+import io.quorate.node.door.Door;
+import io.quorate.node.door.access.Actions;
+import io.quorate.node.door.access.Grant;
+import io.quorate.node.door.login.Credentials;
 import io.quorate.node.door.login.Login;
+import io.quorate.node.door.login.Origin;
+import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.security.SecurityGrpcService;
 import io.quorate.node.testing.FakeSecurity;
@@ -25,10 +33,12 @@ import io.quorate.v1.CreateTokenResponse;
 import io.quorate.v1.ListTokensResponse;
 import java.lang.reflect.Method;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -36,12 +46,10 @@ import org.junit.jupiter.api.Test;
 class SecurityServiceTest {
     private final VirtualCluster cluster = SecuredCluster.founded(1);
     private Security node = security(cluster.node(1));
-    private Login login = new Login("root", 1, Login.Kind.PASSWORD, "", Long.MAX_VALUE);
+    private Login login = passwordLogin(node.state().user("root").orElseThrow());
     private final ArrayDeque<Runnable> worker = new ArrayDeque<>();
     private final Prng prng = new Prng(1);
     private final SecurityGrpcService service = new SecurityGrpcService(
-            () -> node,
-            () -> Optional.of(login),
             AccessLimits.MAX_TOKEN_LIFETIME,
             Runnable::run,
             worker::add,
@@ -73,9 +81,36 @@ class SecurityServiceTest {
                 .findFirst()
                 .orElseThrow();
         Call call = new Call();
-        method.invoke(
-                service, TextFormat.parse(request, method.getParameterTypes()[0].asSubclass(Message.class)), call);
+        Message message = TextFormat.parse(request, method.getParameterTypes()[0].asSubclass(Message.class));
+        Grant grant = grant();
+        CurrentCall.with(CurrentCall.with(Context.ROOT, grant.caller()), grant)
+                .call(() -> method.invoke(service, message, call));
         return call;
+    }
+
+    private static Login passwordLogin(User user) {
+        String salt = HexFormat.of().formatHex(user.passwords().get(0).salt().toByteArray());
+        return new Login(user.name(), user.id(), Login.Kind.PASSWORD, salt, Long.MAX_VALUE);
+    }
+
+    /** The rights are not under test here, so any action will do. */
+    private Grant grant() {
+        Door door = new Door("", Assertions::fail, new TimedLoop(), worker::add, bytes -> {}, 1);
+        door.open(node);
+        List<Grant> granted = new ArrayList<>();
+        door.login(
+                Origin.of(null, null),
+                new Credentials.Forwarded(login, ""),
+                Actions.WHO_AM_I,
+                null,
+                result -> result.ifOkOrElse(
+                        caller -> door.enter(
+                                caller,
+                                Actions.WHO_AM_I,
+                                (grant, answer) -> granted.add(grant),
+                                Assertions::assertNull),
+                        Assertions::assertNull));
+        return granted.get(0);
     }
 
     private Call call(String method, String request) throws Exception {

@@ -16,8 +16,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.Status;
 import io.grpc.health.v1.HealthCheckResponse;
-import io.quorate.node.door.login.Authenticator;
 import io.quorate.node.protocol.rpc.ErrorMapping;
+import io.quorate.node.protocol.rpc.access.LoginHeaders;
 import io.quorate.node.testing.Await;
 import io.quorate.v1.LaneEnd;
 import io.quorate.v1.MultiAppendResponse;
@@ -95,7 +95,7 @@ record Guest(Channel channel, HttpClient http, int httpPort, String authorizatio
         Metadata headers = new Metadata();
         headers.put(Forwarding.HEADER, Forwarding.ALWAYS);
         if (!authorization.isEmpty()) {
-            headers.put(Authenticator.AUTHORIZATION, authorization);
+            headers.put(LoginHeaders.AUTHORIZATION, authorization);
         }
         Call<Q, P> call =
                 new Call<>(channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(1, TimeUnit.MINUTES)));

@@ -1,21 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.testing;
 
+import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.AuditEvent;
 import io.quorate.node.cluster.security.Security;
-import io.quorate.node.door.access.AccessGuard;
+import io.quorate.node.door.Door;
 import io.quorate.node.door.login.TrustedProxies;
 import io.quorate.node.feature.Feature;
+import io.quorate.node.protocol.rpc.access.AccessGuard;
 import io.quorate.node.seam.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Assertions;
 
 /** A real {@link AccessState} without a registry. A change applies at once, unless the test delays it. */
@@ -37,11 +40,15 @@ public final class FakeSecurity implements Security {
         this.loop = loop;
     }
 
-    /** Returns a guard that decides on this state. */
-    public AccessGuard guard() {
-        AccessGuard guard = new AccessGuard(CLUSTER, loop, loop, new Random(1)::nextBytes, TrustedProxies.NONE);
-        guard.open(this);
-        return guard;
+    /** Returns an open door that decides on this state. */
+    public Door door(Supplier<NodeApi> node) {
+        Door door = new Door(CLUSTER, node, loop, loop, new Random(1)::nextBytes, 64 << 20);
+        door.open(this);
+        return door;
+    }
+
+    public AccessGuard guard(Supplier<NodeApi> node) {
+        return new AccessGuard(door(node), new Random(2)::nextBytes, TrustedProxies.NONE);
     }
 
     public void apply(AccessChange change) {

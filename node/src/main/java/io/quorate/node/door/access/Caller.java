@@ -1,97 +1,167 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.access;
 
-import static java.util.Objects.requireNonNull;
-
-import io.grpc.Context;
-import io.grpc.Metadata;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.security.AuditEvent;
 import io.quorate.node.cluster.security.AuditEvent.Outcome;
 import io.quorate.node.cluster.security.Decision;
 import io.quorate.node.cluster.security.Security;
+import io.quorate.node.door.login.Credentials;
+import io.quorate.node.door.login.Identity;
 import io.quorate.node.door.login.Login;
-import io.quorate.node.door.login.SecondLook;
+import io.quorate.node.door.login.Origin;
 import io.quorate.node.door.login.Stranger;
+import io.quorate.node.door.quota.Pace;
+import io.quorate.node.door.quota.Tenant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The client of one call. It decides on the replicated users and rules, applies the security mode, and reports refusals
- * to the audit log. It caches no decision. Event loop only.
+ * A client that the door has let in, for one call or for a whole connection. It decides on the replicated users and
+ * rules, applies the security mode, carries the user's quota, and reports to the audit log. It caches no decision.
+ * Event loop only.
  */
 public final class Caller {
-    static final Context.Key<Caller> KEY = Context.key("caller");
+    private static final Logger LOG = LoggerFactory.getLogger(Caller.class);
+
+    /** A caller that must end waits two seconds at most for the results of its batches. */
+    private static final int DRAIN_STEPS = 100;
+
+    private static final long DRAIN_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    private static final Refusal CLOSED = Refusal.of(Reason.UNAUTHENTICATED, "this login has ended; log in again");
+
+    /** Tells a protocol that its caller has lost the login, or the right of an action that lasts. */
+    public interface Listener {
+        /** Pass on no more requests or batches. The results of accepted batches still arrive. */
+        void stopRequests();
+
+        /**
+         * End the call or connection. If {@link Caller#awaitsResults} is still true, break it off without a reason: a
+         * refusal promises that no batch without a result was appended.
+         */
+        void end(Refusal refusal);
+    }
 
     /** A reason to refuse, with its entry for the audit log. */
     private record Objection(Refusal refusal, String user, String resource, String cause) {}
 
+    private final Callers all;
     private final Security security;
-    private final SecondLook secondLook;
-    private final MethodRule<?, ?> rule;
-    private final Visitor visitor;
+    private final Origin origin;
+    private final Credentials credentials;
+    private final Identity identity;
+    private final Listener listener;
+    private final Tenant tenant;
+    private final Pace pace;
 
-    /** The HTTP page for which the call was made. The audit log names it in place of the method. */
-    private final Optional<String> page;
+    /** The action for which the caller has logged in. It names the caller's permits in the audit log. */
+    private final Action.Kind opening;
 
-    /** The rights of the requests so far. The whole call ends without one of them. */
+    /** The rights of the actions that last, or of the single request. The whole caller ends without one of them. */
     private List<Right> rights = List.of();
 
     private final Set<Permit> permits = new LinkedHashSet<>();
+
+    /** Each gives back what an unfinished action holds of the quota. */
+    private final List<Runnable> held = new ArrayList<>(1);
+
+    /** Whether the login has paid for the next action of the opening kind. */
+    private boolean prepaid = true;
+
+    /** The answer to everything that the caller asks for after its end. */
+    private Optional<Refusal> ended = Optional.empty();
+
     private long checkedRevision;
     private boolean handedOn;
     private boolean expirySeen;
 
-    Caller(Security security, SecondLook secondLook, MethodRule<?, ?> rule, Visitor visitor, Optional<String> page) {
-        this.security = security;
-        this.secondLook = secondLook;
-        this.rule = rule;
-        this.visitor = visitor;
-        this.page = page;
+    Caller(
+            Callers all,
+            Origin origin,
+            Credentials credentials,
+            Identity identity,
+            Action.Kind opening,
+            Listener listener) {
+        this.all = all;
+        this.security = all.security;
+        this.origin = origin;
+        this.credentials = credentials;
+        this.identity = identity;
+        this.opening = opening;
+        this.listener = listener;
+        this.tenant = identity instanceof Login login ? all.quotas.accountOf(login.user()) : Tenant.ANONYMOUS;
+        this.pace = all.quotas.paceOf(tenant, opening.charge());
         this.checkedRevision = security.state().revision();
-    }
-
-    /** Returns the caller of the gRPC callback that runs now. Timers and tasks of the loop have none. */
-    public static Caller current() {
-        return requireNonNull(KEY.get(), "the call has not passed the AccessGuard");
     }
 
     /** Empty without a login, which is possible only while security is not on. */
     public Optional<String> user() {
-        return visitor.identity() instanceof Login login ? Optional.of(login.user()) : Optional.empty();
+        return login().map(Login::user);
     }
 
     /** Empty if {@link #user} is. */
     public Optional<Login> login() {
-        return visitor.identity() instanceof Login login ? Optional.of(login) : Optional.empty();
+        return identity instanceof Login login ? Optional.of(login) : Optional.empty();
     }
 
-    /** The client's address and port, even if the call came over HTTP or from another node. */
-    public String connection() {
-        return visitor.origin().connection();
+    /** The client's connection, even if the call came over HTTP or from another node. */
+    public Origin origin() {
+        return origin;
     }
 
-    /** Whether another node has passed the call on to this one. */
-    public boolean isForwarded() {
-        return visitor.forwarded();
+    public Tenant tenant() {
+        return tenant;
     }
 
-    /** Names this caller in the headers of a call to the leader. The leader decides again, and audits the action. */
-    public void handOn(Metadata headers) {
+    public Pace pace() {
+        return pace;
+    }
+
+    /** Returns what the leader must know of this caller. The leader decides again, and audits the action. */
+    public Credentials.Forwarded handOn() {
         handedOn = true;
-        visitor.writeTo(headers);
+        return new Credentials.Forwarded(identity, credentials.label(origin));
     }
 
-    boolean isHandedOn() {
+    public boolean isHandedOn() {
         return handedOn;
+    }
+
+    /** Whether the client still waits for the result of a batch that the node has accepted. */
+    public boolean awaitsResults() {
+        return permits.stream().anyMatch(Permit::owesResults);
+    }
+
+    /** Gives back what the caller holds. Call it when the call or connection has ended, however that came about. */
+    public void close() {
+        Refusal refusal = ended.orElse(CLOSED);
+        ended = Optional.of(refusal);
+        all.forget(this);
+        pace.close();
+        held.forEach(Runnable::run);
+        held.clear();
+        // Nothing would check them again.
+        List.copyOf(permits).forEach(permit -> permit.revokeIf(right -> Optional.of(refusal)));
+    }
+
+    private boolean isForwarded() {
+        return credentials instanceof Credentials.Forwarded;
     }
 
     // ---- questions of the rules
@@ -101,7 +171,7 @@ public final class Caller {
     }
 
     boolean hasShown(Login.Kind kind) {
-        return visitor.identity() instanceof Login login && login.kind() == kind;
+        return identity instanceof Login login && login.kind() == kind;
     }
 
     boolean ownsToken(String id) {
@@ -132,19 +202,20 @@ public final class Caller {
      * Returns the part of an answer that this caller gets in the present mode. The mode observe reports the first thing
      * that the filter would leave out, because the caller would get no error for it.
      */
-    <Q, P> P show(Q request, P answer, MethodRule.Filter<Q, P> filter) {
-        // Without a login the whole call has been reported. The node that forwarded a call filters its answer too.
+    <T> T show(Action.Kind action, T answer, BiFunction<T, Viewer, T> filter) {
+        // Without a login the whole call has been reported. The node that forwarded a call reports for it.
         if (!isRestricted() && (isOff() || user().isEmpty() || isForwarded())) {
             return answer;
         }
         Viewer viewer = new Viewer(this);
-        P visible = filter.apply(request, answer, viewer);
+        T visible = filter.apply(answer, viewer);
         if (isRestricted()) {
             return visible;
         }
         viewer.firstMissed()
                 .flatMap(right -> objectionTo(List.of(right)))
                 .ifPresent(found -> audit(
+                        action,
                         Outcome.WOULD_REFUSE,
                         found.user(),
                         found.resource(),
@@ -154,33 +225,92 @@ public final class Caller {
 
     // ---- checks
 
-    /** Checks the login when the call starts. */
-    void admit(Consumer<Optional<Refusal>> then) {
-        check(this::loginObjection, 0, then);
-    }
-
-    /** Checks a request. The rights are worked out again if the registry had to catch up. */
-    void require(Supplier<List<Right>> needed, long requestBytes, Consumer<Optional<Refusal>> then) {
-        // In the mode observe, the start of the call has already reported a missing login.
+    /** Checks the login and charges the opening action. */
+    void admit(Consumer<Result<Caller>> then) {
         check(
-                () -> loginObjection().filter(found -> isRestricted()).or(() -> objectionTo(needed.get())),
-                requestBytes,
-                then);
+                opening,
+                this::loginObjection,
+                0,
+                then,
+                () -> then.accept(charge(opening).map(release -> {
+                    if (opening.lasts()) {
+                        all.watch(this);
+                    }
+                    return this;
+                })));
     }
 
-    /** Notes the rights that a stream needs from now on. */
-    void keep(List<Right> more) {
+    <T> void enter(Action action, Grant.Work<T> work, Consumer<Result<T>> answer) {
+        boolean opens = prepaid && action.kind.equals(opening);
+        if (opens) {
+            prepaid = opening.lasts();
+            authorise(action, true, work, answer);
+            return;
+        }
+        charge(action.kind)
+                .orRefuse(
+                        answer,
+                        release -> authorise(action, action.kind.lasts(), work, result -> {
+                            if (held.remove(release)) {
+                                release.run();
+                            }
+                            answer.accept(result);
+                        }));
+    }
+
+    private Result<Runnable> charge(Action.Kind action) {
+        if (ended.isPresent()) {
+            return new Result.Refused<>(ended.get());
+        }
+        return all.quotas
+                .admit(tenant, action.charge(), origin.connection(), isForwarded())
+                .map(release -> {
+                    held.add(release);
+                    return release;
+                });
+    }
+
+    /** The rights are worked out again if the registry had to catch up. */
+    private <T> void authorise(Action action, boolean keepsRights, Grant.Work<T> work, Consumer<Result<T>> answer) {
+        check(action.kind, () -> objectionToRequest(action.rights.apply(this)), action.requestBytes, answer, () -> {
+            if (keepsRights) {
+                keep(action.rights.apply(this));
+            }
+            if (action.kind.lasts()) {
+                all.watch(this);
+            }
+            work.run(new Grant(all, this, action.kind), result -> {
+                if (keepsRights && !action.kind.lasts()) {
+                    rights = List.of();
+                }
+                action.object.ifPresent(object -> auditOutcome(action, object.apply(this), result));
+                answer.accept(result);
+            });
+        });
+    }
+
+    /** In the mode observe, a missing login has been reported already. */
+    private Optional<Objection> objectionToRequest(List<Right> needed) {
+        return loginObjection().filter(found -> isRestricted()).or(() -> objectionTo(needed));
+    }
+
+    private void keep(List<Right> more) {
         rights = rights.isEmpty()
                 ? more
                 : Stream.concat(rights.stream(), more.stream()).distinct().toList();
     }
 
     void request(Permit permit, Right right, Consumer<Optional<Refusal>> then) {
-        if (rights.contains(right)) {
-            then.accept(Optional.empty());
+        if (ended.isPresent() || rights.contains(right)) {
+            then.accept(ended);
         } else {
             permits.add(permit);
-            require(() -> List.of(right), 2L * right.resource().name().length(), then);
+            all.watch(this);
+            check(
+                    opening,
+                    () -> objectionToRequest(List.of(right)),
+                    2L * right.resource().name().length(),
+                    then);
         }
     }
 
@@ -188,59 +318,97 @@ public final class Caller {
         permits.remove(permit);
     }
 
-    int permitCount() {
-        return permits.size();
+    /** Ends the caller or some of its permits if their access is gone. Returns the number of things that it checked. */
+    int checkAgain() {
+        int checks = 1 + permits.size();
+        try {
+            revokePermits().ifPresent(this::lose);
+        } catch (RuntimeException bug) {
+            LOG.error("{} failed", opening.name(), bug);
+            lose(Refusal.internalError());
+        }
+        return checks;
     }
 
-    /** Whether the client still waits for the result of a batch that the node has accepted. */
-    boolean awaitsResults() {
-        return permits.stream().anyMatch(Permit::owesResults);
+    private void lose(Refusal refusal) {
+        ended = Optional.of(refusal);
+        all.forget(this);
+        listener.stopRequests();
+        drainThenEnd(refusal, DRAIN_STEPS);
     }
 
-    /** Revokes the permits that have lost their right. Returns a refusal if the whole stream must end. */
-    Optional<Refusal> checkAgain() {
+    private void drainThenEnd(Refusal refusal, int stepsLeft) {
+        if (awaitsResults() && stepsLeft > 0) {
+            all.loop.schedule(DRAIN_STEP_NANOS, () -> drainThenEnd(refusal, stepsLeft - 1));
+        } else {
+            // The last results may wait for a task that is queued already.
+            all.loop.execute(() -> {
+                listener.end(refusal);
+                close();
+            });
+        }
+    }
+
+    /** Revokes the permits that have lost their right. Returns a refusal if the whole caller must end. */
+    private Optional<Refusal> revokePermits() {
         boolean changed = checkedRevision != security.state().revision();
         checkedRevision = security.state().revision();
-        Optional<Refusal> outage = outage();
+        Optional<Refusal> outage = outage(opening);
         // The mode observe ends no stream, and must not report the same thing every second.
         if (outage.isPresent() || isOff() || !(isRestricted() || hasJustExpired() || changed)) {
             return outage;
         }
-        Optional<Refusal> end = loginObjection().flatMap(this::enforce).map(this::withRetryIfUntried);
+        Optional<Refusal> end = enforce(opening, loginObjection()).map(this::withRetryIfUntried);
         if (end.isPresent() || !changed) {
             return end;
         }
         Map<Right, Optional<Refusal>> verdicts = new LinkedHashMap<>();
         for (Permit permit : List.copyOf(permits)) {
-            permit.revokeIf(held -> verdicts.computeIfAbsent(
-                    held, right -> objectionTo(List.of(right)).flatMap(this::enforce)));
+            permit.revokeIf(granted ->
+                    verdicts.computeIfAbsent(granted, right -> enforce(opening, objectionTo(List.of(right)))));
         }
-        return objectionTo(rights).flatMap(this::enforce);
+        return enforce(opening, objectionTo(rights));
     }
 
     private boolean hasJustExpired() {
         boolean before = expirySeen;
-        expirySeen = visitor.identity() instanceof Login login && security.timeMillis() >= login.expiresMillis();
+        expirySeen = identity instanceof Login login && security.timeMillis() >= login.expiresMillis();
         return expirySeen && !before;
     }
 
     /** A stream may be older than its user. Its credentials failed then, and may be right now. */
     private Refusal withRetryIfUntried(Refusal refusal) {
-        return user().isEmpty() && !visitor.identity().equals(Stranger.WITHOUT_CREDENTIALS)
-                ? refusal.retryAfter(0)
-                : refusal;
+        return user().isEmpty() && !identity.equals(Stranger.WITHOUT_CREDENTIALS) ? refusal.retryAfter(0) : refusal;
     }
 
-    private void check(Supplier<Optional<Objection>> objection, long heldBytes, Consumer<Optional<Refusal>> then) {
-        Optional<Refusal> outage = outage();
-        if (outage.isPresent() || isOff()) {
-            then.accept(outage);
+    private <T> void check(
+            Action.Kind action,
+            Supplier<Optional<Objection>> objection,
+            long heldBytes,
+            Consumer<Result<T>> onRefused,
+            Runnable onAllowed) {
+        check(
+                action,
+                objection,
+                heldBytes,
+                verdict ->
+                        verdict.ifPresentOrElse(refusal -> onRefused.accept(new Result.Refused<>(refusal)), onAllowed));
+    }
+
+    private void check(
+            Action.Kind action,
+            Supplier<Optional<Objection>> objection,
+            long heldBytes,
+            Consumer<Optional<Refusal>> then) {
+        Optional<Refusal> unserved = ended.or(() -> outage(action));
+        if (unserved.isPresent() || isOff()) {
+            then.accept(unserved);
         } else {
-            secondLook.check(
+            all.recheck.check(
                     objection,
                     found -> found.isEmpty() || user().isEmpty() || !isRestricted(),
                     heldBytes,
-                    found -> then.accept(found.flatMap(this::enforce)));
+                    found -> then.accept(enforce(action, found).or(() -> ended)));
         }
     }
 
@@ -248,13 +416,12 @@ public final class Caller {
         return security.state().mode() == SecurityMode.OFF;
     }
 
-    private Optional<Refusal> outage() {
-        return rule.audience() == MethodRule.Audience.USERS ? security.whyStale() : security.whyUnknown();
+    private Optional<Refusal> outage(Action.Kind action) {
+        return action.audience() == Action.Audience.USERS ? security.whyStale() : security.whyUnknown();
     }
 
     private Optional<Objection> loginObjection() {
-        return visitor.identity()
-                .whyInvalid(security)
+        return identity.whyInvalid(security)
                 .map(stranger -> new Objection(stranger.refusal(), stranger.user(), "", stranger.cause()));
     }
 
@@ -270,21 +437,38 @@ public final class Caller {
                         right.operation().label() + ": " + decide(right).explanation()));
     }
 
-    private Optional<Refusal> enforce(Objection objection) {
-        if (isRestricted()) {
-            audit(Outcome.REFUSED, objection.user(), objection.resource(), objection.cause());
-            return Optional.of(objection.refusal());
+    private Optional<Refusal> enforce(Action.Kind action, Optional<Objection> objection) {
+        // In the mode observe, the node that forwarded the call has reported it.
+        if (objection.isEmpty() || (!isRestricted() && isForwarded())) {
+            return Optional.empty();
         }
-        // The node that forwarded the call has reported it.
-        if (!isForwarded()) {
-            audit(Outcome.WOULD_REFUSE, objection.user(), objection.resource(), objection.cause());
-        }
-        return Optional.empty();
+        Objection found = objection.get();
+        Outcome outcome = isRestricted() ? Outcome.REFUSED : Outcome.WOULD_REFUSE;
+        audit(action, outcome, found.user(), found.resource(), found.cause());
+        return outcome == Outcome.REFUSED ? Optional.of(found.refusal()) : Optional.empty();
     }
 
-    void audit(Outcome outcome, String user, String resource, String detail) {
-        String action = page.orElse(requireNonNull(rule.method().getBareMethodName()));
+    // ---- audit
+
+    /** The arguments of a failed action are left out: they may be invalid because they are a misplaced secret. */
+    private void auditOutcome(Action action, String object, Result<?> result) {
+        String user = user().orElse("");
+        Reason reason =
+                result instanceof Result.Refused<?> refused ? refused.refusal().reason() : null;
+        boolean unknown = reason == Reason.LEADERSHIP_LOST || reason == Reason.INTERNAL;
+        if (handedOn && !unknown) {
+            return;
+        }
+        if (reason == null || unknown) {
+            Outcome outcome = unknown ? Outcome.UNKNOWN : Outcome.DONE;
+            action.arguments.get().forEach(text -> audit(action.kind, outcome, user, object, text));
+        } else if (reason != Reason.NOT_LEADER && reason != Reason.NO_LEADER && reason != Reason.QUOTA_EXCEEDED) {
+            audit(action.kind, Outcome.FAILED, user, reason == Reason.INVALID_ARGUMENT ? "" : object, reason.name());
+        }
+    }
+
+    private void audit(Action.Kind action, Outcome outcome, String user, String resource, String detail) {
         security.audit(new AuditEvent(
-                outcome, user, visitor.credential().get(), visitor.origin().address(), action, resource, detail));
+                outcome, user, credentials.label(origin), origin.address(), action.name(), resource, detail));
     }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * costs no check. The loss of a permit leaves the other lanes of its stream alone. Event loop only.
  */
 public final class Permit {
-    private final Caller caller = Caller.current();
+    private final Caller caller;
     private final Consumer<Refusal> onRevoked;
     private final BooleanSupplier owesResults;
 
@@ -23,12 +23,13 @@ public final class Permit {
     private boolean released;
 
     /**
-     * Creates a permit for the current caller.
+     * Creates a permit that holds no right yet.
      *
      * @param onRevoked ends the lane after it has lost its right
      * @param owesResults whether the lane has accepted batches whose results it has not sent
      */
-    public Permit(Consumer<Refusal> onRevoked, BooleanSupplier owesResults) {
+    public Permit(Caller caller, Consumer<Refusal> onRevoked, BooleanSupplier owesResults) {
+        this.caller = caller;
         this.onRevoked = onRevoked;
         this.owesResults = owesResults;
     }

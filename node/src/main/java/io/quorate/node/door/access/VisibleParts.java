@@ -1,177 +1,121 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.access;
 
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.ClusterView.TopicView;
+import io.quorate.node.api.GroupDescription;
+import io.quorate.node.api.GroupDescription.MemberView;
+import io.quorate.node.api.GroupOffsets;
 import io.quorate.node.api.Refusal;
-import io.quorate.node.cluster.security.AccessMessages;
 import io.quorate.node.cluster.security.Decision;
 import io.quorate.node.cluster.security.Operation;
-import io.quorate.node.cluster.security.Resource;
-import io.quorate.v1.Acl;
-import io.quorate.v1.CheckAccessRequest;
-import io.quorate.v1.CheckAccessResponse;
-import io.quorate.v1.DescribeClusterRequest;
-import io.quorate.v1.DescribeClusterResponse;
-import io.quorate.v1.DescribeGroupResponse;
-import io.quorate.v1.GetOffsetsResponse;
-import io.quorate.v1.GroupMember;
-import io.quorate.v1.GroupPartition;
-import io.quorate.v1.ListAclsResponse;
-import io.quorate.v1.ListGroupsResponse;
-import io.quorate.v1.ListTopicsResponse;
-import io.quorate.v1.Node;
-import io.quorate.v1.ResetResponse;
-import io.quorate.v1.Topic;
-import io.quorate.v1.WhoAmIResponse;
+import io.quorate.node.cluster.security.Rule;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Function;
 
 /** Removes the topics and groups that a caller may not describe from an answer, and the rules that name them. */
 final class VisibleParts {
     private VisibleParts() {}
 
-    /**
-     * Every client needs this answer to find its leaders. It is built anew for an ordinary user, so a new field stays
-     * hidden until it is listed here.
-     */
-    static DescribeClusterResponse ofCluster(
-            DescribeClusterRequest request, DescribeClusterResponse all, Viewer viewer) {
-        // A client that only looks for leaders misses nothing.
-        return partsOfCluster(all, request.hasOnlyTopic() ? new Viewer(viewer.caller()) : viewer);
-    }
-
-    private static DescribeClusterResponse partsOfCluster(DescribeClusterResponse all, Viewer viewer) {
+    static VisibleCluster ofCluster(ClusterView all, Viewer viewer) {
         if (viewer.sees(Right.DESCRIBE_CLUSTER)) {
-            return all;
+            return new VisibleCluster.Whole(all);
         }
-        DescribeClusterResponse.Builder visible = DescribeClusterResponse.newBuilder()
-                .setClusterId(all.getClusterId())
-                .setNodeId(all.getNodeId())
-                .setVersion(all.getVersion())
-                .setMaxBatchBytes(all.getMaxBatchBytes())
-                .setFeatureLevel(all.getFeatureLevel())
-                .addAllTopics(keep(all.getTopicsList(), Topic::getName, viewer))
-                .addAllInternalTopics(keep(all.getInternalTopicsList(), Topic::getName, viewer));
-        visible.getMetadataBuilder()
-                .setLeaderId(all.getMetadata().getLeaderId())
-                .setGeneration(all.getMetadata().getGeneration())
-                .setCommitIndex(all.getMetadata().getCommitIndex());
-        visible.getSecurityBuilder().setMode(all.getSecurity().getMode());
-        if (all.hasClock()) {
-            visible.getClockBuilder().setNowMs(all.getClock().getNowMs());
-        }
-        for (Node node : all.getNodesList()) {
-            visible.addNodesBuilder()
-                    .setNodeId(node.getNodeId())
-                    .setClientAddress(node.getClientAddress())
-                    .setState(node.getState())
-                    .setStanding(node.getStanding());
-        }
-        return visible.build();
+        return new VisibleCluster.Outline(
+                all.clusterId(),
+                all.nodeId(),
+                all.nodes().stream()
+                        .map(node -> new VisibleCluster.Address(
+                                node.nodeId(), node.clientAddress(), node.up(), node.standing()))
+                        .toList(),
+                ofTopics(all.topics(), viewer),
+                ofTopics(all.internalTopics(), viewer),
+                all.metadata().leaderId(),
+                all.metadata().generation(),
+                all.metadata().commitIndex(),
+                all.maxBatchBytes(),
+                all.featureLevel(),
+                all.security().mode(),
+                all.clock().map(ClusterView.ClockView::nowMillis));
     }
 
-    static ListTopicsResponse ofTopics(ListTopicsResponse all, Viewer viewer) {
-        return ListTopicsResponse.newBuilder()
-                .addAllTopics(keep(all.getTopicsList(), Topic::getName, viewer))
-                .build();
+    static List<TopicView> ofTopics(List<TopicView> all, Viewer viewer) {
+        return keep(all, TopicView::name, viewer);
     }
 
-    static ListGroupsResponse ofGroups(ListGroupsResponse all, Viewer viewer) {
-        return ListGroupsResponse.newBuilder()
-                .addAllGroups(all.getGroupsList().stream()
-                        .filter(group -> viewer.sees(Right.group(Operation.DESCRIBE, group.getName())))
-                        .toList())
-                .build();
+    static List<String> ofNames(List<String> topics, Viewer viewer) {
+        return keep(topics, Function.identity(), viewer);
     }
 
-    static DescribeGroupResponse ofGroup(DescribeGroupResponse all, Viewer viewer) {
-        DescribeGroupResponse.Builder visible = all.toBuilder()
-                .clearMembers()
-                .clearPartitions()
-                .addAllPartitions(keep(all.getPartitionsList(), GroupPartition::getTopic, viewer));
-        for (GroupMember member : all.getMembersList()) {
-            List<String> topics = keep(member.getTopicsList(), Function.identity(), viewer);
-            visible.addMembers(member.toBuilder().clearTopics().addAllTopics(topics));
-            if (topics.size() < member.getTopicsCount() && !all.getTrouble().isEmpty()) {
-                visible.setTrouble(
-                        "some partitions have no owner; a user who may describe all topics of the group sees why");
-            }
-        }
-        return visible.build();
+    static List<GroupDescription.Summary> ofGroups(List<GroupDescription.Summary> all, Viewer viewer) {
+        return all.stream()
+                .filter(group -> viewer.sees(Right.group(Operation.DESCRIBE, group.name())))
+                .toList();
     }
 
-    static GetOffsetsResponse ofOffsets(GetOffsetsResponse all, Viewer viewer) {
-        return all.toBuilder()
-                .clearPartitions()
-                .addAllPartitions(keep(all.getPartitionsList(), GroupPartition::getTopic, viewer))
-                .build();
+    static GroupDescription ofGroup(GroupDescription all, Viewer viewer) {
+        List<GroupOffsets.Position> partitions = ofPositions(all.partitions(), viewer);
+        List<MemberView> members = all.members().stream()
+                .map(member -> new MemberView(
+                        member.memberId(),
+                        member.instanceId(),
+                        member.client(),
+                        ofNames(member.topics(), viewer),
+                        member.sessionMillis(),
+                        member.silentMillis(),
+                        member.connected()))
+                .toList();
+        String trouble = all.trouble().isEmpty() || members.equals(all.members())
+                ? all.trouble()
+                : "some partitions have no owner; a user who may describe all topics of the group sees why";
+        return new GroupDescription(
+                all.summary(), members, partitions, all.expireTimeMillis(), all.nowMillis(), trouble);
     }
 
-    static ResetResponse ofReset(ResetResponse all, Viewer viewer) {
-        return all.toBuilder()
-                .clearPartitions()
-                .addAllPartitions(keep(all.getPartitionsList(), GroupPartition::getTopic, viewer))
-                .build();
+    static GroupOffsets ofOffsets(GroupOffsets all, Viewer viewer) {
+        return new GroupOffsets(all.generation(), ofPositions(all.partitions(), viewer));
     }
 
-    /** Returns a replacement for the refusal of a reset, if it names a hidden topic of the group. */
-    static Optional<Refusal> ofRefusedReset(Refusal refusal, Viewer viewer) {
-        return Optional.ofNullable(refusal.metadata().get("topic"))
-                .filter(topic -> !sees(viewer, topic))
-                .map(hidden -> Refusal.of(
+    private static List<GroupOffsets.Position> ofPositions(List<GroupOffsets.Position> all, Viewer viewer) {
+        return keep(all, position -> position.partition().topic(), viewer);
+    }
+
+    /** Replaces the refusal of a reset if it names a hidden topic of the group. */
+    static Refusal ofRefusedReset(Refusal refusal, Caller caller) {
+        String topic = refusal.metadata().get("topic");
+        return topic == null || !caller.isRestricted() || caller.may(Right.topic(Operation.DESCRIBE, topic))
+                ? refusal
+                : Refusal.of(
                                 refusal.reason(),
                                 "nothing was reset, because of a topic that you may not describe; name the topics")
-                        .retryAfter(refusal.retryAfterMillis()));
-    }
-
-    static WhoAmIResponse ofCaller(WhoAmIResponse all, Viewer viewer) {
-        return all.toBuilder()
-                .clearAcls()
-                .addAllAcls(keepRules(all.getAclsList(), viewer))
-                .build();
-    }
-
-    static ListAclsResponse ofRules(ListAclsResponse all, Viewer viewer) {
-        return ListAclsResponse.newBuilder()
-                .addAllAcls(keepRules(all.getAclsList(), viewer))
-                .build();
+                        .retryAfter(refusal.retryAfterMillis());
     }
 
     /**
      * A rule that denies would confirm a guessed name. It is shown only if the caller has a grant, because the refusal
      * then reveals it anyway.
      */
-    static CheckAccessResponse ofCheck(CheckAccessRequest request, CheckAccessResponse all, Viewer viewer) {
-        if (!all.getAcl().getDeny() || !keepRules(List.of(all.getAcl()), viewer).isEmpty()) {
-            return all;
-        }
-        Resource resource = new Resource(AccessMessages.fromProto(request.getResourceKind()), request.getName());
-        return viewer.caller().isGranted(new Right(AccessMessages.fromProto(request.getOperation()), resource))
-                ? all
-                : all.toBuilder()
-                        .clearAcl()
-                        .setExplanation(Decision.of(Decision.Cause.NO_RULE).explanation())
-                        .build();
+    static Decision ofDecision(Decision all, Right asked, Viewer viewer) {
+        boolean hidden = all.rule()
+                .filter(rule -> rule.deny() && ofRules(List.of(rule), viewer).isEmpty())
+                .isPresent();
+        return hidden && !viewer.caller().isGranted(asked) ? Decision.of(Decision.Cause.NO_RULE) : all;
     }
 
     /** A prefix counts as a name. A user who manages the rules sees all of them. */
-    private static List<Acl> keepRules(List<Acl> all, Viewer viewer) {
+    static List<Rule> ofRules(List<Rule> all, Viewer viewer) {
         Caller caller = viewer.caller();
         return caller.may(Right.ALTER_CLUSTER)
                 ? all
                 : all.stream()
-                        .filter(acl -> acl.getName().isEmpty()
-                                || caller.may(new Right(
-                                        Operation.DESCRIBE,
-                                        AccessMessages.fromProto(acl).resource())))
+                        .filter(rule -> rule.resource().name().isEmpty()
+                                || caller.may(new Right(Operation.DESCRIBE, rule.resource())))
                         .toList();
     }
 
     private static <T> List<T> keep(List<T> all, Function<T, String> topicOf, Viewer viewer) {
-        return all.stream().filter(part -> sees(viewer, topicOf.apply(part))).toList();
-    }
-
-    private static boolean sees(Viewer viewer, String topic) {
-        return viewer.sees(Right.topic(Operation.DESCRIBE, topic));
+        return all.stream()
+                .filter(part -> viewer.sees(Right.topic(Operation.DESCRIBE, topicOf.apply(part))))
+                .toList();
     }
 }

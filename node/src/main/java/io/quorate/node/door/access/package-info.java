@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /**
- * May this caller make this call?
+ * May this caller do this?
  *
- * <p>Read {@code MethodRules} first: it lists the rights that each method needs.
- * {@link io.quorate.node.door.access.AccessGuard} puts a {@code GuardedCall} in front of each call. Its
- * {@link io.quorate.node.door.access.Caller} decides, and each lane holds a {@link io.quorate.node.door.access.Permit}.
- * {@code StreamWatch} checks open streams again. {@code VisibleParts} removes names from answers.
+ * <p>Read {@link io.quorate.node.door.access.Actions} first: it lists the rights that each action needs. A
+ * {@link io.quorate.node.door.access.Caller} decides. An allowed action gets a {@code Grant}, and each session or read
+ * holds a {@code Permit}. {@code Callers} checks those that stay again. {@code VisibleParts} removes names from answers.
  */
 @NullMarked
 package io.quorate.node.door.access;

@@ -2,11 +2,11 @@
 package io.quorate.node.door.login;
 
 import com.google.common.net.InetAddresses;
-import io.grpc.Metadata;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The proxies whose {@code X-Forwarded-For} this node believes. Each proxy appends the address from which it got the
@@ -14,9 +14,6 @@ import java.util.regex.Pattern;
  */
 public record TrustedProxies(List<Range> ranges) {
     public static final TrustedProxies NONE = new TrustedProxies(List.of());
-    public static final Metadata.Key<String> FORWARDED_FOR =
-            Metadata.Key.of("x-forwarded-for", Metadata.ASCII_STRING_MARSHALLER);
-
     /** Room for ten hops of IPv6. It fits into the headers of gRPC beside a password and a certificate's names. */
     private static final int MAX_CHARACTERS = 512;
 
@@ -81,10 +78,13 @@ public record TrustedProxies(List<Range> ranges) {
         return UNPRINTABLE.matcher(last.replace('\t', ' ')).replaceAll("?");
     }
 
-    /** Returns the origin with its client's address. At a hop that is no address, the proxy after it counts as the client. */
-    public Origin clientBehind(Origin connection, Metadata headers) {
-        Iterable<String> values = ranges.isEmpty() ? null : headers.getAll(FORWARDED_FOR);
-        if (values == null) {
+    /**
+     * Returns the origin with its client's address. At a hop that is no address, the proxy after it counts as the client.
+     *
+     * @param values those of the header; null if there is none
+     */
+    public Origin clientBehind(Origin connection, @Nullable Iterable<String> values) {
+        if (values == null || ranges.isEmpty()) {
             return connection;
         }
         String[] hops = lastHops(values).split(",", -1);

@@ -11,11 +11,6 @@ public interface Tenant {
     /** All callers without a login. They cannot be told apart, so only the limits of the node apply. */
     Tenant ANONYMOUS = new Tenant() {};
 
-    /** The tenant of the call whose gRPC callback is running. Timers and tasks of the loop have none. */
-    static Tenant current() {
-        return Quotas.TENANT.get();
-    }
-
     /** Charges the batch of a single Append, or returns the refusal. A charged batch needs {@link #onAnswered}. */
     default Optional<Refusal> admitAppend(int bytes) {
         return Optional.empty();

@@ -8,10 +8,10 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.door.login.Authenticator;
-import io.quorate.node.door.login.Doorway;
 import io.quorate.node.door.login.TrustedProxies;
 import io.quorate.node.protocol.http.json.BadInputException;
+import io.quorate.node.protocol.rpc.access.LoginHeaders;
+import io.quorate.node.protocol.rpc.access.TrustedOrigin;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.ReadRequest;
@@ -149,13 +149,14 @@ final class NodeCalls {
                         "must have at most " + MAX_CREDENTIAL_CHARS
                                 + " printable ASCII characters; send Bearer with a token, or Basic with base64");
             }
-            headers.put(Authenticator.AUTHORIZATION, credentials);
+            headers.put(LoginHeaders.AUTHORIZATION, credentials);
         });
         Request request = exchange.request();
-        Page.at(request.getHttpURI().getDecodedPath()).ifPresent(page -> headers.put(Doorway.PAGE, page.operation));
+        Page.at(request.getHttpURI().getDecodedPath())
+                .ifPresent(page -> headers.put(TrustedOrigin.PAGE, page.operation));
         List<String> hops = request.getHeaders().getValuesList(HttpHeader.X_FORWARDED_FOR);
         if (!hops.isEmpty()) {
-            headers.put(TrustedProxies.FORWARDED_FOR, TrustedProxies.lastHops(hops));
+            headers.put(LoginHeaders.FORWARDED_FOR, TrustedProxies.lastHops(hops));
         }
         node.vouch(headers, request.getConnectionMetaData().getRemoteSocketAddress(), Port.sessionOf(request));
         return headers;

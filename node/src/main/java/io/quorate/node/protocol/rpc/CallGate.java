@@ -9,6 +9,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.StatusRuntimeException;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.door.Door;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -20,7 +21,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class CallGate implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(CallGate.class);
-    private static final long STARTING_RETRY_MILLIS = 100;
     private static final long SHUTDOWN_RETRY_MILLIS = 200;
 
     private enum State {
@@ -61,17 +61,12 @@ public final class CallGate implements ServerInterceptor {
         return Refusal.internalError();
     }
 
-    public static Refusal starting() {
-        return new Refusal(
-                Reason.NO_LEADER, "the node is starting and recovers its logs", Map.of(), STARTING_RETRY_MILLIS);
-    }
-
     @Override
     public <Q, P> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
         State now = state;
         if (now != State.OPEN) {
-            refuse(call, now == State.STARTING ? starting() : shuttingDown());
+            refuse(call, now == State.STARTING ? Door.starting() : shuttingDown());
             return new ServerCall.Listener<>() {};
         }
         return new Barrier<>(call, next.startCall(call, headers));

@@ -3,8 +3,10 @@ package io.quorate.node.protocol.rpc;
 
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.EventQuery;
-import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.security.AccessMessages;
+import io.quorate.node.door.access.Grant;
+import io.quorate.node.door.access.VisibleCluster;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.v1.AcceptLossRequest;
 import io.quorate.v1.AcceptLossResponse;
@@ -15,37 +17,61 @@ import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
+import io.quorate.v1.NodeState;
 import java.util.Set;
-import java.util.function.Supplier;
 
-/** Implements {@code quorate.v1.ClusterService} with a {@link NodeApi}. Event loop only. */
+/** Implements {@code quorate.v1.ClusterService} behind the door. Event loop only. */
 public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceImplBase {
-    private final Supplier<NodeApi> api;
     private final String version;
 
-    /** @param api is called only after a call has passed the {@link CallGate}, so the node is running */
-    public ClusterGrpcService(Supplier<NodeApi> api, String version) {
-        this.api = api;
+    public ClusterGrpcService(String version) {
         this.version = version;
     }
 
     @Override
     public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> client) {
-        NodeApi node = api.get();
+        Grant grant = CurrentCall.grant();
         Runnable answer = () -> Answers.send(
-                client,
-                ViewCodec.toProto(request.hasOnlyTopic() ? node.viewOf(request.getOnlyTopic()) : node.view(), version));
+                client, toProto(request.hasOnlyTopic() ? grant.clusterFor(request.getOnlyTopic()) : grant.cluster()));
         if (request.getLocal()) {
             answer.run();
         } else {
-            node.whenCurrent(answer);
+            grant.node().whenCurrent(answer);
         }
+    }
+
+    private DescribeClusterResponse toProto(VisibleCluster cluster) {
+        if (cluster instanceof VisibleCluster.Whole whole) {
+            return ViewCodec.toProto(whole.view(), version);
+        }
+        VisibleCluster.Outline outline = (VisibleCluster.Outline) cluster;
+        DescribeClusterResponse.Builder response = DescribeClusterResponse.newBuilder()
+                .setClusterId(outline.clusterId())
+                .setNodeId(outline.nodeId())
+                .setVersion(version)
+                .setMaxBatchBytes(outline.maxBatchBytes())
+                .setFeatureLevel(outline.featureLevel());
+        outline.topics().forEach(topic -> response.addTopics(ViewCodec.toProto(topic)));
+        outline.internalTopics().forEach(topic -> response.addInternalTopics(ViewCodec.toProto(topic)));
+        response.getMetadataBuilder()
+                .setLeaderId(outline.leaderId())
+                .setGeneration(outline.generation())
+                .setCommitIndex(outline.commitIndex());
+        outline.mode().map(AccessMessages::toProto).ifPresent(response.getSecurityBuilder()::setMode);
+        outline.nowMillis().ifPresent(now -> response.getClockBuilder().setNowMs(now));
+        outline.nodes().forEach(node -> response.addNodesBuilder()
+                .setNodeId(node.nodeId())
+                .setClientAddress(node.clientAddress())
+                .setState(node.up() ? NodeState.NODE_STATE_UP : NodeState.NODE_STATE_DOWN)
+                .setStanding(ViewCodec.toProto(node.standing())));
+        return response.build();
     }
 
     @Override
     public void changeCluster(ChangeClusterRequest request, StreamObserver<ChangeClusterResponse> client) {
         try {
-            api.get()
+            CurrentCall.grant()
+                    .node()
                     .changeCluster(
                             ChangeMessages.toChange(request),
                             result -> Answers.send(client, result, ChangeMessages::toProto));
@@ -59,12 +85,9 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
         try {
             TopicPartition partition =
                     Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId());
-            NodeApi node = api.get();
-            Answers.whenKnown(
-                    node,
-                    partition,
-                    client,
-                    () -> node.acceptLoss(
+            Grant grant = CurrentCall.grant();
+            Answers.whenKnown(grant.node(), partition, client, () -> grant.node()
+                    .acceptLoss(
                             partition,
                             Set.copyOf(request.getGoneNodeIdsList()),
                             result -> Answers.send(client, result, lost -> AcceptLossResponse.newBuilder()
@@ -79,14 +102,15 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
     @Override
     public void listEvents(ListEventsRequest request, StreamObserver<ListEventsResponse> client) {
         try {
-            NodeApi node = api.get();
+            Grant grant = CurrentCall.grant();
             EventQuery query = EventMessages.toQuery(request);
-            Runnable answer = () -> node.events(query, result -> Answers.send(client, result, EventMessages::toProto));
+            Runnable answer =
+                    () -> grant.node().events(query, result -> Answers.send(client, result, EventMessages::toProto));
             if (query.topic().isEmpty()) {
                 answer.run();
             } else {
                 Answers.whenKnown(
-                        node,
+                        grant.node(),
                         new TopicPartition(query.topic(), query.partition().orElse(0)),
                         client,
                         answer);

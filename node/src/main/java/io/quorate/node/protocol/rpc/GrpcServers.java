@@ -3,6 +3,7 @@ package io.quorate.node.protocol.rpc;
 
 import io.grpc.ServerCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.quorate.node.door.quota.Quotas;
 import io.quorate.node.door.stream.UnreadBudget;
 import java.net.SocketAddress;
 import java.util.concurrent.TimeUnit;
@@ -24,14 +25,11 @@ public final class GrpcServers {
      */
     public static final int MESSAGE_MARGIN_BYTES = 1 << 20;
 
-    /** Limit of open streams of appends and reads on a node. Further ones are refused as OVERLOADED. */
-    public static final int MAX_OPEN_STREAMS = 4096;
-
     /**
      * Calls above this limit wait silently in the client, so it is higher than the node's own limit of streams. A
      * client with too many streams then gets a refusal that names the limit, and its unary calls still pass.
      */
-    static final int MAX_CALLS_PER_CONNECTION = 2 * MAX_OPEN_STREAMS;
+    static final int MAX_CALLS_PER_CONNECTION = 2 * Quotas.MAX_OPEN_STREAMS;
 
     /** A peer passes on this many calls of its clients at most. */
     public static final int MAX_PEER_CALLS_PER_CONNECTION = 1280;

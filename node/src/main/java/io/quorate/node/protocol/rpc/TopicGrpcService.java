@@ -4,9 +4,9 @@ package io.quorate.node.protocol.rpc;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
-import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.door.access.Grant;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.v1.AlterTopicRequest;
 import io.quorate.v1.AlterTopicResponse;
@@ -21,17 +21,9 @@ import io.quorate.v1.ListTopicsResponse;
 import io.quorate.v1.TopicConfig;
 import io.quorate.v1.TopicServiceGrpc;
 import java.util.OptionalInt;
-import java.util.function.Supplier;
 
-/** Implements {@code quorate.v1.TopicService} with a {@link NodeApi}. Event loop only. */
+/** Implements {@code quorate.v1.TopicService} behind the door. Event loop only. */
 public final class TopicGrpcService implements BindableService {
-    private final Supplier<NodeApi> api;
-
-    /** @param api is called only after a call has passed the {@link CallGate}, so the node is running */
-    public TopicGrpcService(Supplier<NodeApi> api) {
-        this.api = api;
-    }
-
     @Override
     public ServerServiceDefinition bindService() {
         return new Handlers().bindService();
@@ -50,7 +42,8 @@ public final class TopicGrpcService implements BindableService {
         @Override
         public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> client) {
             try {
-                api.get()
+                CurrentCall.grant()
+                        .node()
                         .createTopic(
                                 request.getTopic(),
                                 Requests.count("partitions", request.getPartitions()),
@@ -66,23 +59,23 @@ public final class TopicGrpcService implements BindableService {
 
         @Override
         public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> client) {
-            NodeApi node = api.get();
-            node.whenCurrent(() -> {
+            Grant grant = CurrentCall.grant();
+            grant.node().whenCurrent(() -> {
                 ListTopicsResponse.Builder response = ListTopicsResponse.newBuilder();
-                node.view().topics().forEach(topic -> response.addTopics(ViewCodec.toProto(topic)));
+                grant.topics().forEach(topic -> response.addTopics(ViewCodec.toProto(topic)));
                 Answers.send(client, response.build());
             });
         }
 
         @Override
         public void describeTopic(DescribeTopicRequest request, StreamObserver<DescribeTopicResponse> client) {
-            NodeApi node = api.get();
+            Grant grant = CurrentCall.grant();
             Answers.whenKnown(
-                    node,
+                    grant.node(),
                     new TopicPartition(request.getTopic(), 0),
                     client,
                     () -> Answers.send(
-                            client, node.topic(request.getTopic()), topic -> DescribeTopicResponse.newBuilder()
+                            client, grant.node().topic(request.getTopic()), topic -> DescribeTopicResponse.newBuilder()
                                     .setTopic(ViewCodec.toProto(topic))
                                     .build()));
         }
@@ -90,7 +83,8 @@ public final class TopicGrpcService implements BindableService {
         @Override
         public void alterTopic(AlterTopicRequest request, StreamObserver<AlterTopicResponse> client) {
             try {
-                api.get()
+                CurrentCall.grant()
+                        .node()
                         .alterTopic(
                                 request.getTopic(),
                                 Requests.number("group_id", request.getGroupId()),
@@ -108,7 +102,8 @@ public final class TopicGrpcService implements BindableService {
         @Override
         public void deleteTopic(DeleteTopicRequest request, StreamObserver<DeleteTopicResponse> client) {
             try {
-                api.get()
+                CurrentCall.grant()
+                        .node()
                         .deleteTopic(
                                 request.getTopic(),
                                 Requests.number("group_id", request.getGroupId()),

@@ -76,7 +76,7 @@ final class ViewCodec {
                 .build();
     }
 
-    private static NodeStanding toProto(ClusterView.Standing standing) {
+    static NodeStanding toProto(ClusterView.Standing standing) {
         return switch (standing) {
             case ACTIVE -> NodeStanding.NODE_STANDING_ACTIVE;
             case ADDED -> NodeStanding.NODE_STANDING_ADDED;

@@ -10,6 +10,8 @@ import io.grpc.Metadata;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.Token;
+import io.quorate.node.protocol.rpc.access.LoginHeaders;
+import io.quorate.node.protocol.rpc.access.TrustedOrigin;
 import io.quorate.node.testing.FakeSecurity;
 import io.quorate.node.testing.TimedLoop;
 import java.time.Duration;
@@ -56,11 +58,11 @@ class AuthenticatorTest {
     void hashesOnce() {
         List<Identity> answers = new ArrayList<>();
         for (int call = 0; call < 500; call++) {
-            authenticator.identify(basic("ann", PASSWORD), from(HOME), answers::add);
+            authenticator.identify(new Credentials.Password("ann", PASSWORD), from(HOME), answers::add);
         }
         assertEquals(List.of(), answers);
         loop.runAll();
-        authenticator.identify(basic("ann", PASSWORD), from(HOME), answers::add);
+        authenticator.identify(new Credentials.Password("ann", PASSWORD), from(HOME), answers::add);
 
         assertEquals(
                 Collections.nCopies(501, "ann"),
@@ -144,7 +146,7 @@ class AuthenticatorTest {
         List<Identity> answers = new ArrayList<>();
         for (int user = 0; user <= WaitingLogins.MAX_PASSWORDS_PER_ADDRESS; user++) {
             createUser("user" + user);
-            authenticator.identify(basic("user" + user, PASSWORD), from(HOME), answers::add);
+            authenticator.identify(new Credentials.Password("user" + user, PASSWORD), from(HOME), answers::add);
         }
 
         assertEquals(List.of(WaitingLogins.OVERLOADED), answers);
@@ -202,8 +204,8 @@ class AuthenticatorTest {
 
     @Test
     @DisplayName("lets only a limited amount of memory wait for news from the metadata leader")
-    void boundedSecondLook() {
-        SecondLook look = new SecondLook(security);
+    void boundedRecheck() {
+        RecheckWhenCurrent look = new RecheckWhenCurrent(security);
         List<String> answered = new ArrayList<>();
 
         look.check(() -> "large", result -> false, 32 << 20, answered::add);
@@ -227,14 +229,14 @@ class AuthenticatorTest {
 
     @Test
     @DisplayName("believes the origin of a request only if its own process vouches for it")
-    void doorway() {
-        Doorway own = new Doorway(random::nextBytes);
+    void trustedOrigin() {
+        TrustedOrigin own = new TrustedOrigin(random::nextBytes);
         Origin origin = certified("dns:ann.example", "email:ann@example.org");
         Metadata headers = new Metadata();
         own.vouch(headers, origin);
 
         assertEquals(origin, own.originOf(headers, Attributes.EMPTY));
-        assertEquals(Origin.of(null, null), new Doorway(random::nextBytes).originOf(headers, Attributes.EMPTY));
+        assertEquals(Origin.of(null, null), new TrustedOrigin(random::nextBytes).originOf(headers, Attributes.EMPTY));
     }
 
     /** With two cheap passwords, a wrong one costs no real hash. */
@@ -270,7 +272,7 @@ class AuthenticatorTest {
 
     private static Metadata headers(String authorization) {
         Metadata headers = new Metadata();
-        headers.put(Authenticator.AUTHORIZATION, authorization);
+        headers.put(LoginHeaders.AUTHORIZATION, authorization);
         return headers;
     }
 
@@ -280,7 +282,7 @@ class AuthenticatorTest {
 
     private Identity identify(Metadata headers, Origin origin) {
         List<Identity> answers = new ArrayList<>();
-        authenticator.identify(headers, origin, answers::add);
+        authenticator.identify(LoginHeaders.credentialsOf(headers), origin, answers::add);
         loop.runAll();
         assertEquals(1, answers.size());
         return answers.get(0);

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.grpc.Metadata;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
@@ -36,8 +36,7 @@ class TrustedProxiesTest {
             """)
     @DisplayName("name the last hop that is none of them, and nobody else is believed:")
     void client(String connection, String header, String expected) {
-        Metadata headers = new Metadata();
-        headers.put(TrustedProxies.FORWARDED_FOR, header);
+        List<String> headers = List.of(header);
         Origin origin = new Origin(connection, 1, true, Optional.empty());
 
         assertEquals(expected, proxies.clientBehind(origin, headers).address());

@@ -4,16 +4,10 @@ package io.quorate.node.door.quota;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
-import io.grpc.Status;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.cluster.security.Quota;
-import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.testing.TimedLoop;
-import io.quorate.v1.LogServiceGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,12 +24,13 @@ class QuotasTest {
 
     private final TimedLoop loop = new TimedLoop();
     private Quota quotaOfAnn = NONE;
-    private Optional<Quotas.Sender> sender = from("ann", "a:1");
-    private final Quotas quotas =
-            new Quotas(loop, () -> sender, user -> user.equals("ann") ? quotaOfAnn : NONE, 100_000);
+    private Optional<Sender> sender = from("ann", "a:1");
+    private final Quotas quotas = new Quotas(loop, user -> user.equals("ann") ? quotaOfAnn : NONE, 100_000);
 
-    private static Optional<Quotas.Sender> from(String user, String connection) {
-        return Optional.of(new Quotas.Sender(user, connection, false));
+    private record Sender(String user, String connection, boolean forwarded) {}
+
+    private static Optional<Sender> from(String user, String connection) {
+        return Optional.of(new Sender(user, connection, false));
     }
 
     @Test
@@ -60,14 +55,14 @@ class QuotasTest {
     @DisplayName("counts a connection until its last call has ended, and a forwarded call not at all")
     void connections() {
         quotaOfAnn = new Quota(0, 0, 0, 1);
-        List<FakeCall<?, ?>> open = List.of(tail(), tail());
-        sender = Optional.of(new Quotas.Sender("ann", "a:3", true));
+        List<FakeCall> open = List.of(tail(), tail());
+        sender = Optional.of(new Sender("ann", "a:3", true));
         assertNull(tail().refusal);
         sender = from("ann", "a:2");
 
-        open.get(0).listener.onComplete();
+        open.get(0).end.run();
         assertEquals("connections", tail().refusal.metadata().get("quota"));
-        open.get(1).listener.onCancel();
+        open.get(1).end.run();
         assertNull(tail().refusal);
     }
 
@@ -75,7 +70,7 @@ class QuotasTest {
     @DisplayName("slows sessions evenly without a refusal, and leaves room for the user's single requests")
     void sessions() {
         quotaOfAnn = new Quota(10_000, 0, 0, 0);
-        List<FakeCall<?, ?>> sessions = List.of(flood(100), flood(100));
+        List<FakeCall> sessions = List.of(flood(100), flood(100));
 
         loop.pass(TEN_SECONDS);
 
@@ -88,7 +83,7 @@ class QuotasTest {
     @DisplayName("counts batches as requests, and follows a change while the session is open")
     void changed() {
         quotaOfAnn = new Quota(0, 0, 1, 0);
-        FakeCall<?, ?> session = flood(100);
+        FakeCall session = flood(100);
         loop.pass(TEN_SECONDS);
         assertEquals(10.0, session.batches, 1);
 
@@ -102,12 +97,12 @@ class QuotasTest {
     @DisplayName("lets a batch of any size pass, and refuses the next ones until it is paid")
     void debt() {
         quotaOfAnn = new Quota(1_000, 0, 0, 0);
-        FakeCall<?, ?> session = flood(61_000);
+        FakeCall session = flood(61_000);
         loop.runAll();
 
         assertEquals(1, session.batches);
         assertEquals(60_001, session.refusal.retryAfterMillis());
-        assertEquals(60_001, new FakeCall<>(LogServiceGrpc.getAppendMethod()).refusal.retryAfterMillis());
+        assertEquals(60_001, new FakeCall(Charge.APPEND).refusal.retryAfterMillis());
     }
 
     @Test
@@ -158,73 +153,49 @@ class QuotasTest {
 
     private long openStreams(int tries) {
         return IntStream.range(0, tries)
-                .filter(n -> new FakeCall<>(LogServiceGrpc.getReadMethod()).refusal == null)
+                .filter(n -> new FakeCall(Charge.READ).refusal == null)
                 .count();
     }
 
-    private FakeCall<?, ?> tail() {
-        return new FakeCall<>(LogServiceGrpc.getGetTailMethod());
+    private FakeCall tail() {
+        return new FakeCall(Charge.REQUEST);
     }
 
     /** Opens a session whose client always has another batch ready. */
-    private FakeCall<?, ?> flood(int batchBytes) {
-        FakeCall<?, ?> session = new FakeCall<>(LogServiceGrpc.getAppendSessionMethod());
+    private FakeCall flood(int batchBytes) {
+        FakeCall session = new FakeCall(Charge.BATCHES);
         session.batchBytes = batchBytes;
-        session.paced.request(1);
+        session.pace.next(session::takeBatch);
         return session;
     }
 
-    /** Plays both gRPC and the service for one call. */
-    private final class FakeCall<Q, P> extends ServerCall<Q, P> {
+    /** Plays a protocol for one call. */
+    private final class FakeCall {
         static final int ALL_BATCHES = 2_000;
 
-        final MethodDescriptor<Q, P> method;
-        final Listener<Q> listener;
-        ServerCall<Q, P> paced;
-        Tenant tenant;
+        final Tenant tenant;
+        final Pace pace;
+        Runnable end;
         Refusal refusal;
         int batchBytes;
         int batches;
 
-        FakeCall(MethodDescriptor<Q, P> method) {
-            this.method = method;
-            this.listener = quotas.interceptCall(this, new Metadata(), (call, headers) -> {
-                paced = call;
-                tenant = Tenant.current();
-                return new Listener<>() {};
-            });
+        FakeCall(Charge charge) {
+            tenant = sender.map(from -> quotas.accountOf(from.user())).orElse(Tenant.ANONYMOUS);
+            pace = quotas.paceOf(tenant, charge);
+            Sender from = sender.orElse(new Sender("", "a:1", false));
+            quotas.admit(tenant, charge, from.connection(), from.forwarded())
+                    .ifOkOrElse(release -> end = release, refused -> refusal = refused);
         }
 
-        @Override
-        public void request(int messages) {
+        void takeBatch() {
             loop.execute(() -> {
                 refusal = tenant.admitBatch(batchBytes).orElse(null);
                 if (refusal == null && ++batches < ALL_BATCHES) {
                     tenant.onAnswered(batchBytes);
-                    paced.request(1);
+                    pace.next(this::takeBatch);
                 }
             });
-        }
-
-        @Override
-        public void close(Status status, Metadata trailers) {
-            refusal = ErrorMapping.refusalOf(status, trailers).orElseThrow();
-        }
-
-        @Override
-        public MethodDescriptor<Q, P> getMethodDescriptor() {
-            return method;
-        }
-
-        @Override
-        public void sendHeaders(Metadata headers) {}
-
-        @Override
-        public void sendMessage(P message) {}
-
-        @Override
-        public boolean isCancelled() {
-            return false;
         }
     }
 }

@@ -18,7 +18,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.state.Usage;
-import io.quorate.node.protocol.rpc.GrpcServers;
+import io.quorate.node.door.quota.Quotas;
 import io.quorate.node.protocol.tls.NodeTls;
 import io.quorate.node.testing.Await;
 import io.quorate.node.testing.HealthPort;
@@ -98,7 +98,7 @@ class PortLimitsTest {
     @Test
     @DisplayName("takes requests while its node coordinates all members and has all its streams open")
     void roomForMembers() {
-        int streams = GroupSettings.DEFAULT.partitions() * Usage.MAX_MEMBERS + GrpcServers.MAX_OPEN_STREAMS;
+        int streams = GroupSettings.DEFAULT.partitions() * Usage.MAX_MEMBERS + Quotas.MAX_OPEN_STREAMS;
 
         assertTrue(OpenCalls.MAX_CALLS > streams);
     }

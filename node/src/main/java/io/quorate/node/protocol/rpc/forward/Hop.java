@@ -9,10 +9,11 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.door.access.Caller;
 import io.quorate.node.door.stream.UnreadBudget;
+import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.UnreadAnswers;
+import io.quorate.node.protocol.rpc.access.ForwardedCaller;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -60,7 +61,7 @@ final class Hop<Q, P> extends ClientCall.Listener<P> {
 
     void start(Addressee addressee) {
         Metadata headers = addressee.headers();
-        Caller.current().handOn(headers);
+        ForwardedCaller.handOn(CurrentCall.caller(), headers);
         leader.start(this, headers);
         leader.sendMessage(request);
         leader.halfClose();

@@ -4,7 +4,6 @@ package io.quorate.node.protocol.rpc.group;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.GroupApi;
-import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -13,6 +12,7 @@ import io.quorate.node.cluster.coordinator.state.Usage;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.Answers;
 import io.quorate.node.protocol.rpc.CallGate;
+import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
@@ -45,9 +45,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
-/** Implements {@code quorate.v1.GroupService} with a {@link NodeApi}. Event loop only. */
+/** Implements {@code quorate.v1.GroupService} behind the door. Event loop only. */
 public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBase {
     /** One node may come to coordinate all members of a cluster. */
     private static final int MAX_STREAMS = GroupSettings.DEFAULT.partitions() * Usage.MAX_MEMBERS;
@@ -58,13 +57,10 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
         void send(GroupApi groups, Consumer<Result<T>> answer) throws InvalidRequestException;
     }
 
-    private final Supplier<NodeApi> api;
     private final EventLoop loop;
     private final Set<JoinCall> streams = new LinkedHashSet<>();
 
-    /** @param api is called only after a call has passed the {@link CallGate}, so the node is running */
-    public GroupGrpcService(Supplier<NodeApi> api, EventLoop loop) {
-        this.api = api;
+    public GroupGrpcService(EventLoop loop) {
         this.loop = loop;
     }
 
@@ -77,7 +73,7 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
     public StreamObserver<JoinRequest> join(StreamObserver<JoinResponse> client) {
         UnreadBudget.Account unread = UnreadAnswers.account();
         JoinCall call = new JoinCall(
-                api.get().groups(),
+                () -> CurrentCall.grant().groups(),
                 loop,
                 (ServerCallStreamObserver<JoinResponse>) client,
                 bytes -> unread.admits(bytes) ? Optional.empty() : Optional.of(unread.overloaded()),
@@ -169,7 +165,7 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
 
     private <T, P> void serve(StreamObserver<P> client, Function<T, P> toResponse, Request<T> request) {
         Consumer<Result<T>> answer = result -> Answers.send(client, result, toResponse);
-        api.get().groups().orRefuse(answer, groups -> {
+        CurrentCall.grant().groups().orRefuse(answer, groups -> {
             try {
                 request.send(groups, answer);
             } catch (InvalidRequestException invalid) {

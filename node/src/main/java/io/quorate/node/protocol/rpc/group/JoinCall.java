@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +31,7 @@ final class JoinCall implements StreamObserver<JoinRequest>, GroupMembers.Sink {
     /** Smaller updates are sent even if the node is short of memory for responses, so that leases go on. */
     private static final int SMALL_BYTES = 4 << 10;
 
-    private final Result<GroupApi> api;
+    private final Supplier<Result<GroupApi>> api;
     private final ServerCallStreamObserver<JoinResponse> client;
     private final IntFunction<Optional<Refusal>> whyNoRoom;
     private final Consumer<JoinCall> onEnded;
@@ -42,9 +43,12 @@ final class JoinCall implements StreamObserver<JoinRequest>, GroupMembers.Sink {
     private boolean halfClosed;
     private boolean ended;
 
-    /** @param whyNoRoom returns a refusal if the node has no memory for a response of this size */
+    /**
+     * @param api is asked when the hello arrives, which has passed the door
+     * @param whyNoRoom returns a refusal if the node has no memory for a response of this size
+     */
     JoinCall(
-            Result<GroupApi> api,
+            Supplier<Result<GroupApi>> api,
             EventLoop loop,
             ServerCallStreamObserver<JoinResponse> client,
             IntFunction<Optional<Refusal>> whyNoRoom,
@@ -67,7 +71,7 @@ final class JoinCall implements StreamObserver<JoinRequest>, GroupMembers.Sink {
             if (coordinator == null && request.hasHello()) {
                 GroupMembers.Hello hello = GroupArguments.hello(request.getHello());
                 helloTimeout.cancel();
-                api.ifOkOrElse(groups -> coordinator = groups.join(hello, this), this::onRefused);
+                api.get().ifOkOrElse(groups -> coordinator = groups.join(hello, this), this::onRefused);
             } else if (coordinator == null) {
                 refuseWithoutHello();
             } else if (request.hasHeartbeat()) {

@@ -14,6 +14,7 @@ import io.quorate.node.door.access.Permit;
 import io.quorate.node.door.access.Right;
 import io.quorate.node.door.quota.Tenant;
 import io.quorate.node.protocol.rpc.Answers;
+import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.v1.AppendSessionBatch;
@@ -64,10 +65,10 @@ final class AppendSession {
 
     private record Early(IncomingBatch batch, Pending pending) {}
 
-    private final Tenant tenant = Tenant.current();
+    private final Tenant tenant = CurrentCall.caller().tenant();
     private final LogContext context;
     private final Outlet outlet;
-    private final Permit permit = new Permit(this::drainThenRefuse, this::owesResults);
+    private final Permit permit = new Permit(CurrentCall.caller(), this::drainThenRefuse, this::owesResults);
 
     /** Batches that arrived while the session was opening. */
     private final ArrayDeque<Early> early = new ArrayDeque<>(0);

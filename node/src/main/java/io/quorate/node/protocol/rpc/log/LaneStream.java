@@ -8,6 +8,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.door.quota.Tenant;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.CallGate;
+import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
@@ -53,7 +54,7 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
     final LogContext context;
     final UnreadBudget.Account unread = UnreadAnswers.account();
 
-    private final Tenant tenant = Tenant.current();
+    private final Tenant tenant = CurrentCall.caller().tenant();
     private final ServerCallStreamObserver<P> client;
     private final Map<Long, L> lanes = new LinkedHashMap<>();
     private final Runnable flush = this::flush;

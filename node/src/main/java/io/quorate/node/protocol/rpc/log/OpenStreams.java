@@ -4,10 +4,10 @@ package io.quorate.node.protocol.rpc.log;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.door.quota.Quotas;
 import io.quorate.node.door.quota.Tenant;
 import io.quorate.node.door.quota.UserShares;
 import io.quorate.node.protocol.rpc.ErrorMapping;
-import io.quorate.node.protocol.rpc.GrpcServers;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +34,7 @@ final class OpenStreams {
 
     /** Counts the call, or refuses it and returns false. */
     boolean admit(Call call, StreamObserver<?> client) {
-        if (calls.size() >= GrpcServers.MAX_OPEN_STREAMS) {
+        if (calls.size() >= Quotas.MAX_OPEN_STREAMS) {
             client.onError(
                     ErrorMapping.toStatus(atLimit("the node has " + calls.size() + " append sessions and reads")));
             return false;

@@ -15,6 +15,7 @@ import io.quorate.node.door.access.Right;
 import io.quorate.node.door.quota.Tenant;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.Answers;
+import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.raft.log.LogEntry;
@@ -71,10 +72,10 @@ final class PartitionRead implements ReadSink, DecodeTurns.Reader {
         }
     }
 
-    private final Tenant.ReadMeter meter = Tenant.current().meterRead(this::resume);
+    private final Tenant.ReadMeter meter = CurrentCall.caller().tenant().meterRead(this::resume);
     private final LogContext context;
     private final Outlet outlet;
-    private final Permit permit = new Permit(this::onRefused, () -> false);
+    private final Permit permit = new Permit(CurrentCall.caller(), this::onRefused, () -> false);
     private final UnreadBudget.Account unread;
 
     private @Nullable TopicPartition partition;

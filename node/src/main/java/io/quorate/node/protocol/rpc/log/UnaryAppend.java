@@ -10,6 +10,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.door.quota.Tenant;
 import io.quorate.node.protocol.rpc.Answers;
+import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
@@ -31,7 +32,7 @@ final class UnaryAppend implements AppendListener {
     /** A node that has just started may learn the feature level a moment later. */
     private static final long FEATURE_RETRY_MILLIS = 250;
 
-    private final Tenant tenant = Tenant.current();
+    private final Tenant tenant = CurrentCall.caller().tenant();
     private final IncomingBatch.Receipt receipt;
     private final StreamObserver<AppendResponse> client;
     private int chargedBytes;

@@ -21,9 +21,12 @@ import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.Token;
 import io.quorate.node.cluster.security.User;
+import io.quorate.node.door.access.Grant;
+import io.quorate.node.door.access.Right;
 import io.quorate.node.door.login.Login;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.protocol.rpc.Answers;
+import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.v1.AddAclsRequest;
@@ -65,11 +68,10 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Implements {@code quorate.v1.SecurityService} with a node's {@link Security}. An interceptor has checked the caller's
+ * Implements {@code quorate.v1.SecurityService} with a node's {@link Security}. The door has checked the caller's
  * rights, and audits the outcome. Event loop only.
  */
 public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServiceImplBase {
@@ -79,27 +81,15 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
         void run() throws InvalidRequestException;
     }
 
-    private final Supplier<Security> security;
-    private final Supplier<Optional<Login>> login;
     private final Duration maxTokenLifetime;
     private final PasswordHashing hashing;
     private final Consumer<byte[]> random;
 
     /**
-     * @param security is called only after a call has passed the gate, so the node is running
-     * @param login supplies the login of the call that gRPC is delivering
      * @param worker hashes passwords
      * @param random fills an array with bytes that nobody can guess; thread-safe
      */
-    public SecurityGrpcService(
-            Supplier<Security> security,
-            Supplier<Optional<Login>> login,
-            Duration maxTokenLifetime,
-            Executor loop,
-            Executor worker,
-            Consumer<byte[]> random) {
-        this.security = security;
-        this.login = login;
+    public SecurityGrpcService(Duration maxTokenLifetime, Executor loop, Executor worker, Consumer<byte[]> random) {
         this.maxTokenLifetime = maxTokenLifetime;
         this.hashing = new PasswordHashing(loop, worker, random);
         this.random = random;
@@ -108,12 +98,13 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
     @Override
     public void whoAmI(WhoAmIRequest request, StreamObserver<WhoAmIResponse> client) {
         String name = caller();
+        Grant grant = CurrentCall.grant();
         answer(client, state -> {
             WhoAmIResponse.Builder response = WhoAmIResponse.newBuilder().setMode(toProto(state.mode()));
             state.user(name).ifPresent(user -> response.setUser(toProto(user))
                     .setQuota(toProto(name, state.quotaOf(name)))
-                    .addAllAcls(toProto(state.rulesOf(name)))
-                    .addAllAcls(toProto(state.rulesOf(User.EVERY))));
+                    .addAllAcls(toProto(grant.rulesOf(name)))
+                    .addAllAcls(toProto(grant.rulesOf(User.EVERY))));
             return response.build();
         });
     }
@@ -125,8 +116,9 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
             Resource resource = SecurityArguments.resource(request.getResourceKind(), request.getName(), false);
             Operation operation = SecurityArguments.operation(request.getOperation(), resource.kind());
             SecurityArguments.require(operation != Operation.ALL, "operation", "check one operation at a time");
+            Grant grant = CurrentCall.grant();
             answer(client, state -> {
-                Decision decision = state.decide(user, operation, resource);
+                Decision decision = grant.decide(user, new Right(operation, resource));
                 CheckAccessResponse.Builder response = CheckAccessResponse.newBuilder()
                         .setUser(user)
                         .setAllowed(decision.allowed())
@@ -155,7 +147,9 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
             String name = SecurityArguments.user(request.getUser());
             List<String> sans = SecurityArguments.sans("sans", request.getSansList());
             UnaryOperator<AccessChange> once = once(request, request.getRequestId());
+            Security node = security();
             Consumer<Optional<Scram>> create = password -> changeUser(
+                    node,
                     client,
                     name,
                     once.apply(new AccessChange.CreateUser(name, request.getAdministrator(), password, sans)),
@@ -175,6 +169,7 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
         checked(client, () -> {
             AccessChange alter = SecurityArguments.alteration(request);
             changeUser(
+                    security(),
                     client,
                     request.getUser(),
                     once(request, request.getRequestId()).apply(alter),
@@ -189,9 +184,10 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
         checked(client, () -> {
             String name = SecurityArguments.userOr(caller(), request.getUser());
             UnaryOperator<AccessChange> once = once(request, request.getRequestId());
+            Security node = security();
             hashed(client, request.getPassword(), password -> {
                 AccessChange set = new AccessChange.SetPassword(name, password, request.getKeepPrevious());
-                changeUser(client, name, once.apply(set), user -> SetPasswordResponse.newBuilder()
+                changeUser(node, client, name, once.apply(set), user -> SetPasswordResponse.newBuilder()
                         .setUser(toProto(user))
                         .build());
             });
@@ -218,7 +214,7 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
     @Override
     public void createToken(CreateTokenRequest request, StreamObserver<CreateTokenResponse> client) {
         checked(client, () -> {
-            Security node = security.get();
+            Security node = security();
             String chosen = SecurityArguments.tokenText(request.getSecret());
             boolean repeatable = !chosen.isEmpty() && node.has(Feature.REPEATABLE_ACCESS_CHANGES);
             String secret = repeatable ? chosen : Token.newText(random);
@@ -227,7 +223,9 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
             node.change(
                     repeatable ? new AccessChange.Once(keyOf(request), create) : create,
                     result -> Answers.send(
-                            client, result.flatMap(created -> stored(token)), stored -> CreateTokenResponse.newBuilder()
+                            client,
+                            result.flatMap(created -> stored(node, token)),
+                            stored -> CreateTokenResponse.newBuilder()
                                     .setToken(toProto(stored))
                                     .setSecret(secret)
                                     .build()));
@@ -240,24 +238,24 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
      */
     private Token newToken(CreateTokenRequest request, String secret) throws InvalidRequestException {
         String user = SecurityArguments.userOr(caller(), request.getUser());
-        Optional<Login> certificate = login.get()
+        Optional<Login> certificate = CurrentCall.caller()
+                .login()
                 .filter(shown ->
                         shown.kind() == Login.Kind.CERTIFICATE && shown.user().equals(user));
-        long now = security.get().timeMillis();
+        long now = security().timeMillis();
         long expires = Math.min(
                 now + SecurityArguments.lifetimeMillis(request.getValidForMs(), maxTokenLifetime),
                 certificate.map(Login::expiresMillis).orElse(Long.MAX_VALUE));
         Token token = Token.of(secret, user, now, expires, SecurityArguments.description(request));
         return certificate
-                .filter(shown -> security.get().has(Feature.TOKENS_BOUND_TO_SANS))
+                .filter(shown -> security().has(Feature.TOKENS_BOUND_TO_SANS))
                 .map(shown -> token.boundTo(shown.credential()))
                 .orElse(token);
     }
 
     /** After a repeated request, the stored token has the times of the first one. */
-    private Result<Token> stored(Token proposed) {
-        return security.get()
-                .state()
+    private static Result<Token> stored(Security node, Token proposed) {
+        return node.state()
                 .token(proposed.id())
                 .filter(token -> token.hash().equals(proposed.hash()))
                 .<Result<Token>>map(Result.Ok::new)
@@ -283,7 +281,7 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
     public void listTokens(ListTokensRequest request, StreamObserver<ListTokensResponse> client) {
         checked(client, () -> {
             String user = request.getUser().isEmpty() ? "" : SecurityArguments.user(request.getUser());
-            long now = security.get().timeMillis();
+            long now = security().timeMillis();
             answer(client, state -> ListTokensResponse.newBuilder()
                     .addAllTokens(state.tokens().stream()
                             .filter(token -> user.isEmpty() || token.user().equals(user))
@@ -319,8 +317,9 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
         checked(client, () -> {
             String principal =
                     request.getPrincipal().isEmpty() ? "" : SecurityArguments.principal(request.getPrincipal());
+            Grant grant = CurrentCall.grant();
             answer(client, state -> ListAclsResponse.newBuilder()
-                    .addAllAcls(toProto(principal.isEmpty() ? state.rules() : state.rulesOf(principal)))
+                    .addAllAcls(toProto(grant.rulesOf(principal)))
                     .build());
         });
     }
@@ -329,8 +328,9 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
     public void setQuota(SetQuotaRequest request, StreamObserver<SetQuotaResponse> client) {
         checked(client, () -> {
             AccessChange.SetQuota set = SecurityArguments.quota(request.getQuota());
+            Security node = security();
             change(client, once(request, request.getRequestId()).apply(set), changed -> {
-                Quota quota = security.get().state().quotas().getOrDefault(set.principal(), Quota.NONE);
+                Quota quota = node.state().quotas().getOrDefault(set.principal(), Quota.NONE);
                 return SetQuotaResponse.newBuilder()
                         .setQuota(toProto(set.principal(), quota))
                         .build();
@@ -348,13 +348,17 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
     }
 
     /** Empty without a login. */
-    private String caller() {
-        return login.get().map(Login::user).orElse("");
+    private static String caller() {
+        return CurrentCall.caller().user().orElse("");
+    }
+
+    private static Security security() {
+        return CurrentCall.grant().security();
     }
 
     /** Returns a wrapper that makes the change of this request take effect only once, if the request has an id. */
     private UnaryOperator<AccessChange> once(Message request, String id) throws InvalidRequestException {
-        if (SecurityArguments.requestId(id).isEmpty() || !security.get().has(Feature.REPEATABLE_ACCESS_CHANGES)) {
+        if (SecurityArguments.requestId(id).isEmpty() || !security().has(Feature.REPEATABLE_ACCESS_CHANGES)) {
             return UnaryOperator.identity();
         }
         String key = keyOf(request);
@@ -382,7 +386,7 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
 
     /** Answers from a state that has every acknowledged change, if the metadata leader can be reached. */
     private <P> void answer(StreamObserver<P> client, Function<AccessState, P> response) {
-        Security node = security.get();
+        Security node = security();
         node.whenCurrent(() -> Answers.send(client, response.apply(node.state())));
     }
 
@@ -394,12 +398,11 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
     }
 
     private <P> void change(StreamObserver<P> client, AccessChange change, Function<Integer, P> response) {
-        security.get().change(change, result -> Answers.send(client, result, response));
+        security().change(change, result -> Answers.send(client, result, response));
     }
 
     private <P> void changeUser(
-            StreamObserver<P> client, String name, AccessChange change, Function<User, P> response) {
-        Security node = security.get();
+            Security node, StreamObserver<P> client, String name, AccessChange change, Function<User, P> response) {
         node.change(
                 change,
                 result -> Answers.send(

@@ -57,6 +57,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -295,8 +296,9 @@ class ForwarderTest {
         NettyServerBuilder builder = GrpcServers.forClients(
                 new InetSocketAddress(host, 0), InsecureServerCredentials.create(), loop, MAX_BATCH_BYTES, unread);
         new RequestGuard(builder, loop, loop.clock(), 64 << 20)
-                .addService(
-                        new FakeSecurity(loop).guard().forClients(ServerInterceptors.intercept(service, interceptor)));
+                .addService(new FakeSecurity(loop)
+                        .guard(Assertions::fail)
+                        .forClients(ServerInterceptors.intercept(service, interceptor)));
         Server server = builder.build().start();
         servers.add(server);
         ManagedChannel channel = NettyChannelBuilder.forAddress(new InetSocketAddress(host, server.getPort()))

@@ -33,7 +33,7 @@ class JoinCallTest {
     private final Client client = new Client();
     private final List<JoinCall> ended = new ArrayList<>();
     private final JoinCall call = new JoinCall(
-            new Result.Refused<>(CallGate.shuttingDown()),
+            () -> new Result.Refused<>(CallGate.shuttingDown()),
             loop,
             client,
             bytes -> Optional.of(Refusal.of(Reason.OVERLOADED, "no memory")),

@@ -30,11 +30,13 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.door.quota.Quotas;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.ClusterGrpcService;
 import io.quorate.node.protocol.rpc.GrpcServers;
 import io.quorate.node.protocol.rpc.TopicGrpcService;
+import io.quorate.node.protocol.rpc.access.AccessGuard;
 import io.quorate.node.seam.Clock;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.server.NettyEventLoop;
@@ -125,15 +127,16 @@ class ClientServicesTest {
         loop = new NettyEventLoop("test-loop", fatal::set);
         log = new LogGrpcService(() -> node, new FastTimers(loop), Runnable::run, MAX_BATCH_BYTES);
         unread = new UnreadBudget(MAX_UNREAD_BYTES, loop);
+        AccessGuard guard = new FakeSecurity(loop).guard(() -> node);
         server = GrpcServers.forClients(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         InsecureServerCredentials.create(),
                         loop,
                         MAX_BATCH_BYTES,
                         unread)
-                .addService(new FakeSecurity(loop).guard().forClients(ServerInterceptors.intercept(log, gate)))
-                .addService(ServerInterceptors.intercept(new TopicGrpcService(() -> node), gate))
-                .addService(ServerInterceptors.intercept(new ClusterGrpcService(() -> node, "1.2"), gate))
+                .addService(guard.forClients(ServerInterceptors.intercept(log, gate)))
+                .addService(guard.forClients(ServerInterceptors.intercept(new TopicGrpcService(), gate)))
+                .addService(guard.forClients(ServerInterceptors.intercept(new ClusterGrpcService("1.2"), gate)))
                 .build()
                 .start();
         gate.open();
@@ -870,11 +873,11 @@ class ClientServicesTest {
         @Test
         @DisplayName("names the limit when it refuses one stream too many, and still serves unary calls")
         void tooManyStreams() {
-            for (int i = 0; i < GrpcServers.MAX_OPEN_STREAMS; i++) {
+            for (int i = 0; i < Quotas.MAX_OPEN_STREAMS; i++) {
                 LogServiceGrpc.newStub(channel).read(ReadRequest.getDefaultInstance(), new RecordingObserver<>());
             }
             // Calls that wait for the connection may be overtaken by one that does not.
-            Await.until("all reads", () -> node.reads.size() >= GrpcServers.MAX_OPEN_STREAMS);
+            Await.until("all reads", () -> node.reads.size() >= Quotas.MAX_OPEN_STREAMS);
             RecordingObserver<ReadResponse> oneMore = new RecordingObserver<>();
             LogServiceGrpc.newStub(channel).read(ReadRequest.getDefaultInstance(), oneMore);
 

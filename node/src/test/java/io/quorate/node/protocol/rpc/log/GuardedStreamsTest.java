@@ -278,7 +278,7 @@ class GuardedStreamsTest {
         ClientCertificate certificate = new ClientCertificate(
                 List.of("uri:" + Identities.user(FakeSecurity.CLUSTER, user)), EXPIRES_MILLIS, "0A");
         Metadata headers = new Metadata();
-        port.guard.doorway().vouch(headers, new Origin("192.0.2.1", 1, true, Optional.of(certificate)));
+        port.guard.trustedOrigin().vouch(headers, new Origin("192.0.2.1", 1, true, Optional.of(certificate)));
         return headers;
     }
 

@@ -9,10 +9,10 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptors;
 import io.grpc.Status;
-import io.quorate.node.door.access.AccessGuard;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.UnreadAnswers;
+import io.quorate.node.protocol.rpc.access.AccessGuard;
 import io.quorate.node.testing.FakeSecurity;
 import io.quorate.node.testing.TimedLoop;
 import java.time.Duration;
@@ -31,7 +31,7 @@ final class VirtualStream<Q, P> extends ServerCall<Q, P> {
         final LogGrpcService service = new LogGrpcService(this::api, loop, loop, 1 << 20);
         final CallGate gate = new CallGate(Assertions::fail);
         final FakeSecurity security = new FakeSecurity(loop);
-        final AccessGuard guard = security.guard();
+        final AccessGuard guard = security.guard(this::api);
         boolean hasBug;
 
         Port() {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.door.access;
+package io.quorate.node.protocol.rpc.access;
 
 import java.util.ArrayDeque;
 import java.util.Queue;

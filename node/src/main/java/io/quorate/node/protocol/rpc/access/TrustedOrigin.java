@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.door.login;
+package io.quorate.node.protocol.rpc.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.quorate.node.door.login.ClientCertificate;
+import io.quorate.node.door.login.Origin;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
@@ -16,7 +18,7 @@ import java.util.function.Consumer;
  * Lets another port of this process, such as HTTP, tell the client port where a request came from. That port has no
  * identity of its own: its client's credentials are checked like all others. Any thread.
  */
-public final class Doorway {
+public final class TrustedOrigin {
     private static final Metadata.Key<String> HEADER =
             Metadata.Key.of("quorate-origin", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -29,7 +31,7 @@ public final class Doorway {
     private final String secret;
 
     /** @param random fills an array with bytes that nobody can guess */
-    public Doorway(Consumer<byte[]> random) {
+    public TrustedOrigin(Consumer<byte[]> random) {
         byte[] bytes = new byte[SECRET_BYTES];
         random.accept(bytes);
         this.secret = HexFormat.of().formatHex(bytes);
@@ -49,7 +51,7 @@ public final class Doorway {
     /** Returns the origin that was vouched for, or else the call's own connection. */
     public Origin originOf(Metadata headers, Attributes call) {
         return vouched(headers)
-                .map(Doorway::parse)
+                .map(TrustedOrigin::parse)
                 .orElseGet(() -> Origin.of(
                         call.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), call.get(Grpc.TRANSPORT_ATTR_SSL_SESSION)));
     }

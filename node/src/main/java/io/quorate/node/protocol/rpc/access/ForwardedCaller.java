@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.door.access;
+package io.quorate.node.protocol.rpc.access;
 
 import static java.util.Objects.requireNonNullElse;
 
 import io.grpc.Metadata;
+import io.quorate.node.door.access.Caller;
+import io.quorate.node.door.login.Credentials;
 import io.quorate.node.door.login.Identity;
 import io.quorate.node.door.login.Login;
 import io.quorate.node.door.login.Origin;
@@ -11,17 +13,12 @@ import io.quorate.node.door.login.Stranger;
 import java.net.SocketAddress;
 import java.util.HexFormat;
 import java.util.Optional;
-import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The origin and the identity of a call. They travel with a request that is forwarded to the leader.
- *
- * @param credential names the credential for the audit log, which few calls reach
- */
-record Visitor(Origin origin, Identity identity, Supplier<String> credential, boolean forwarded) {
+/** The origin and the identity of a call, which travel with a request that is forwarded to the leader. */
+public record ForwardedCaller(Origin origin, Credentials.Forwarded credentials) {
     /** Address and port, then the fields of the login if there is one. Only the peer port reads this header. */
     private static final Metadata.Key<String> HEADER =
             Metadata.Key.of("quorate-caller", Metadata.ASCII_STRING_MARSHALLER);
@@ -35,26 +32,30 @@ record Visitor(Origin origin, Identity identity, Supplier<String> credential, bo
                     + "(?: (?<user>\\S+) (?<id>\\d{1,18}) (?<kind>PASSWORD|TOKEN|CERTIFICATE) (?<credential>\\S*) (?<expires>\\p{XDigit}{1,16}))?");
 
     /** The password or token stays on this node. */
-    void writeTo(Metadata headers) {
+    public static void handOn(Caller caller, Metadata headers) {
+        Credentials.Forwarded credentials = caller.handOn();
+        Origin origin = caller.origin();
         String text = origin.address() + " " + origin.port();
-        if (identity instanceof Login login) {
+        if (credentials.identity() instanceof Login login) {
             text += " " + login.user() + " " + login.userId() + " " + login.kind() + " " + login.credential() + " "
                     + Long.toHexString(login.expiresMillis());
         }
         headers.put(HEADER, text);
-        headers.put(CREDENTIAL, credential.get());
+        headers.put(CREDENTIAL, credentials.credential());
     }
 
     /** A call without a readable header comes from a stranger: the forwarding node has no rights of its own. */
-    static Visitor forwardedBy(@Nullable SocketAddress peer, Metadata headers) {
+    static ForwardedCaller of(@Nullable SocketAddress peer, Metadata headers) {
         Matcher fields = FIELDS.matcher(requireNonNullElse(headers.get(HEADER), ""));
         if (!fields.matches()) {
-            return new Visitor(Origin.of(peer, null), Stranger.WITHOUT_CREDENTIALS, () -> "", true);
+            return new ForwardedCaller(
+                    Origin.of(peer, null), new Credentials.Forwarded(Stranger.WITHOUT_CREDENTIALS, ""));
         }
         Origin origin =
                 new Origin(fields.group("address"), Integer.parseInt(fields.group("port")), false, Optional.empty());
         Identity identity = fields.group("user") == null ? Stranger.WITHOUT_CREDENTIALS : loginOf(fields);
-        return new Visitor(origin, identity, () -> requireNonNullElse(headers.get(CREDENTIAL), ""), true);
+        return new ForwardedCaller(
+                origin, new Credentials.Forwarded(identity, requireNonNullElse(headers.get(CREDENTIAL), "")));
     }
 
     private static Login loginOf(Matcher fields) {

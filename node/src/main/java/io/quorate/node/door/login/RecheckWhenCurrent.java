@@ -10,7 +10,7 @@ import java.util.function.Supplier;
  * Repeats a failed check once this node's registry is current. So a user, token or right that was added a moment ago
  * works on every node. Event loop only.
  */
-public final class SecondLook {
+public final class RecheckWhenCurrent {
     /** Strangers can make checks fail. Beyond this much memory, the first result counts. */
     private static final long MAX_WAITING_BYTES = 32 << 20;
 
@@ -19,7 +19,7 @@ public final class SecondLook {
     private final Security security;
     private long waitingBytes;
 
-    public SecondLook(Security security) {
+    public RecheckWhenCurrent(Security security) {
         this.security = security;
     }
 

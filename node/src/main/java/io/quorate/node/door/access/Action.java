@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.access;
+
+import io.quorate.node.door.quota.Charge;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Something that a caller asks for, with all that the door must know about it. Only {@link Actions} makes them, so
+ * all protocols need the same rights. Immutable.
+ */
+public final class Action {
+    /** The callers that a node serves, and when. */
+    enum Audience {
+        USERS,
+
+        /** Even on a node that cannot confirm that its rights are current. Operators need these actions then. */
+        USERS_DURING_OUTAGE
+    }
+
+    /**
+     * The part that is known before the arguments are.
+     *
+     * @param name for the audit log
+     * @param lasts whether the action goes on until the client ends it, and needs its rights all that time
+     */
+    record Kind(String name, Charge charge, Audience audience, boolean lasts) {}
+
+    private static final Supplier<List<String>> NO_ARGUMENTS = () -> List.of("");
+
+    final Kind kind;
+
+    /** The rights that a caller needs, all of them. */
+    final Function<Caller, List<Right>> rights;
+
+    /** Names the object for the audit log. Empty if the outcome is not audited. */
+    final Optional<Function<Caller, String>> object;
+
+    final long requestBytes;
+    final Supplier<List<String>> arguments;
+
+    Action(Kind kind, Function<Caller, List<Right>> rights) {
+        this(kind, rights, Optional.empty(), 0, NO_ARGUMENTS);
+    }
+
+    private Action(
+            Kind kind,
+            Function<Caller, List<Right>> rights,
+            Optional<Function<Caller, String>> object,
+            long requestBytes,
+            Supplier<List<String>> arguments) {
+        this.kind = kind;
+        this.rights = rights;
+        this.object = object;
+        this.requestBytes = requestBytes;
+        this.arguments = arguments;
+    }
+
+    /**
+     * Adds what only the protocol knows.
+     *
+     * @param heapBytes the memory that the request takes while it waits for a decision
+     * @param printed the arguments without secrets, asked for after the answer; each text gets an audit event
+     */
+    public Action withRequest(long heapBytes, Supplier<List<String>> printed) {
+        return new Action(kind, rights, object, heapBytes, printed);
+    }
+
+    /** Gives the action another name in the audit log, such as that of the HTTP page which it serves. */
+    public Action named(String name) {
+        return with(new Kind(name, kind.charge(), kind.audience(), kind.lasts()));
+    }
+
+    /** Whether the caller needs nothing but its login. */
+    public boolean needsNoRight(Caller caller) {
+        return rights.apply(caller).isEmpty();
+    }
+
+    Action charged(Charge charge) {
+        return with(new Kind(kind.name(), charge, kind.audience(), kind.lasts()));
+    }
+
+    Action lasting() {
+        return with(new Kind(kind.name(), kind.charge(), kind.audience(), true));
+    }
+
+    Action duringOutage() {
+        return with(new Kind(kind.name(), kind.charge(), Audience.USERS_DURING_OUTAGE, kind.lasts()));
+    }
+
+    Action audited(Function<Caller, String> objectOf) {
+        return new Action(kind, rights, Optional.of(objectOf), requestBytes, arguments);
+    }
+
+    private Action with(Kind other) {
+        return new Action(other, rights, object, requestBytes, arguments);
+    }
+}

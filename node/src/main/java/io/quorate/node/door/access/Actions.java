@@ -1,0 +1,250 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.access;
+
+import static io.quorate.node.cluster.security.Operation.ALTER;
+import static io.quorate.node.cluster.security.Operation.CREATE;
+import static io.quorate.node.cluster.security.Operation.DELETE;
+import static io.quorate.node.cluster.security.Operation.DESCRIBE;
+import static io.quorate.node.cluster.security.Operation.READ;
+import static io.quorate.node.cluster.security.Operation.WRITE;
+import static io.quorate.node.door.access.Right.group;
+import static io.quorate.node.door.access.Right.topic;
+
+import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.cluster.security.Resource;
+import io.quorate.node.door.login.Login;
+import io.quorate.node.door.quota.Charge;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * All actions, with the rights that they need (docs/guides/security.md). Names are passed as the client has sent them:
+ * a caller without the right must not learn whether they are valid.
+ */
+public final class Actions {
+    /** Opens a connection that logs in once, and then carries many actions. */
+    public static final Action CONNECT =
+            anyUser("Connect").charged(Charge.CONNECTION).lasting();
+
+    // Any user may open these streams. Each session or read on them needs a Permit, and is refused alone.
+    public static final Action APPEND_SESSION =
+            anyUser("AppendSession").charged(Charge.BATCHES).lasting();
+    public static final Action MULTI_APPEND =
+            anyUser("MultiAppend").charged(Charge.BATCHES).lasting();
+    public static final Action MULTI_READ =
+            anyUser("MultiRead").charged(Charge.READS).lasting();
+
+    public static final Action LIST_TOPICS = anyUser("ListTopics");
+    public static final Action LIST_GROUPS = anyUser("ListGroups");
+
+    /** The stream of a member keeps needing the rights of its {@link #join}. */
+    public static final Action HEARTBEAT = anyUser("Join").lasting();
+
+    public static final Action DESCRIBE_CLUSTER = anyUser("DescribeCluster").duringOutage();
+    public static final Action LIST_EVENTS =
+            needs("ListEvents", Right.DESCRIBE_CLUSTER).duringOutage();
+    public static final Action CHANGE_CLUSTER = onCluster(administrative("ChangeCluster"));
+    public static final Action PLAN_REBALANCE = needs("ChangeCluster", Right.DESCRIBE_CLUSTER);
+
+    public static final Action WHO_AM_I =
+            anyUser("WhoAmI").charged(Charge.NOTHING).duringOutage();
+    public static final Action SET_SECURITY_MODE = onCluster(administrative("SetSecurityMode"));
+    public static final Action LIST_USERS = administrative("ListUsers");
+    public static final Action ADD_ACLS = onCluster(administrative("AddAcls"));
+    public static final Action REMOVE_ACLS = onCluster(administrative("RemoveAcls"));
+    public static final Action SET_QUOTA = onCluster(administrative("SetQuota")).charged(Charge.NOTHING);
+    public static final Action LIST_QUOTAS = administrative("ListQuotas");
+
+    /** Needs a login, because strangers must not hold streams open. */
+    public static final Action WATCH_HEALTH =
+            anyUser("Watch").charged(Charge.NOTHING).lasting().duringOutage();
+
+    public static final Action REFLECT = needs("ServerReflectionInfo", Right.DESCRIBE_CLUSTER)
+            .charged(Charge.NOTHING)
+            .lasting()
+            .duringOutage();
+
+    private Actions() {}
+
+    // ---- records
+
+    public static Action append(String topic) {
+        return needs("Append", topic(WRITE, topic)).charged(Charge.APPEND);
+    }
+
+    public static Action read(String topic) {
+        return needs("Read", topic(READ, topic)).charged(Charge.READ).lasting();
+    }
+
+    public static Action getTail(String topic) {
+        return needs("GetTail", topic(DESCRIBE, topic));
+    }
+
+    public static Action findOffset(String topic) {
+        return needs("FindOffset", topic(DESCRIBE, topic));
+    }
+
+    public static Action trim(String topic) {
+        return on("topic", topic, needs("Trim", topic(DELETE, topic)));
+    }
+
+    public static Action acceptLoss(String topic) {
+        return on("topic", topic, administrative("AcceptLoss"));
+    }
+
+    // ---- topics
+
+    public static Action describeTopic(String topic) {
+        return needs("DescribeTopic", topic(DESCRIBE, topic));
+    }
+
+    public static Action createTopic(String topic) {
+        return on("topic", topic, needs("CreateTopic", topic(CREATE, topic)));
+    }
+
+    /** @param deletesRecords whether the change has a setting that deletes records, such as a retention limit */
+    public static Action alterTopic(String topic, boolean deletesRecords) {
+        Stream<String> cut = deletesRecords ? Stream.of(topic) : Stream.empty();
+        return on("topic", topic, withTopics("AlterTopic", topic(ALTER, topic), DELETE, cut));
+    }
+
+    public static Action deleteTopic(String topic) {
+        return on("topic", topic, needs("DeleteTopic", topic(DELETE, topic)));
+    }
+
+    // ---- consumer groups
+
+    public static Action findCoordinator(String group) {
+        return needs("FindCoordinator", group(DESCRIBE, group));
+    }
+
+    public static Action describeGroup(String group) {
+        return needs("DescribeGroup", group(DESCRIBE, group));
+    }
+
+    public static Action getOffsets(String group, Stream<String> topics) {
+        return withTopics("GetOffsets", group(DESCRIBE, group), DESCRIBE, topics);
+    }
+
+    public static Action join(String group, Stream<String> topics) {
+        return withTopics("Join", group(READ, group), READ, topics).lasting();
+    }
+
+    public static Action commit(String group, Stream<String> topics) {
+        return withTopics("Commit", group(READ, group), READ, topics);
+    }
+
+    public static Action leave(String group) {
+        return needs("Leave", group(READ, group));
+    }
+
+    /** A target with an empty topic moves only offsets that the group has, and that the caller could delete anyway. */
+    public static Action reset(String group, Stream<String> topics, boolean dryRun) {
+        Action reset = withTopics(
+                "Reset", group(dryRun ? DESCRIBE : DELETE, group), DESCRIBE, topics.filter(name -> !name.isEmpty()));
+        return dryRun ? reset : on("group", group, reset);
+    }
+
+    public static Action deleteOffsets(String group, Stream<String> topics) {
+        return on("group", group, withTopics("DeleteOffsets", group(DELETE, group), DESCRIBE, topics));
+    }
+
+    public static Action deleteGroup(String group) {
+        return on("group", group, needs("DeleteGroup", group(DELETE, group)));
+    }
+
+    // ---- users
+
+    public static Action createUser(String user) {
+        return onUser(user, administrative("CreateUser"));
+    }
+
+    public static Action alterUser(String user) {
+        return onUser(user, administrative("AlterUser"));
+    }
+
+    public static Action deleteUser(String user) {
+        return onUser(user, administrative("DeleteUser"));
+    }
+
+    /** @param user empty for the caller */
+    public static Action setPassword(String user) {
+        return onUser(
+                user, personal("SetPassword", caller -> isSelf(user, caller) && caller.hasShown(Login.Kind.PASSWORD)));
+    }
+
+    /** A stolen token must not outlast its expiry by creating another one. An empty name means the caller. */
+    public static Action createToken(String user) {
+        return onUser(
+                user, personal("CreateToken", caller -> isSelf(user, caller) && !caller.hasShown(Login.Kind.TOKEN)));
+    }
+
+    public static Action revokeToken(String id) {
+        return onCluster(personal("RevokeToken", caller -> caller.ownsToken(id)));
+    }
+
+    /** @param user empty for all users */
+    public static Action listTokens(String user) {
+        return personal("ListTokens", caller -> caller.is(user));
+    }
+
+    /** @param principal empty for all principals */
+    public static Action listAcls(String principal) {
+        return personal("ListAcls", caller -> caller.is(principal));
+    }
+
+    /** @param user empty for the caller */
+    public static Action checkAccess(String user) {
+        return personal("CheckAccess", caller -> isSelf(user, caller));
+    }
+
+    private static boolean isSelf(String user, Caller caller) {
+        return user.isEmpty() || caller.is(user);
+    }
+
+    // ---- rights
+
+    private static Action anyUser(String name) {
+        return action(name, caller -> List.of());
+    }
+
+    private static Action needs(String name, Right right) {
+        return action(name, caller -> List.of(right));
+    }
+
+    private static Action withTopics(String name, Right first, Operation operation, Stream<String> topics) {
+        List<Right> all = Stream.concat(Stream.of(first), topics.distinct().map(topic -> topic(operation, topic)))
+                .toList();
+        return action(name, caller -> all);
+    }
+
+    private static Action administrative(String name) {
+        return needs(name, Right.ALTER_CLUSTER);
+    }
+
+    /** Administrative, unless the action is about the caller. */
+    private static Action personal(String name, Predicate<Caller> isOwn) {
+        return action(name, caller -> isOwn.test(caller) ? List.of() : List.of(Right.ALTER_CLUSTER));
+    }
+
+    private static Action action(String name, Function<Caller, List<Right>> rights) {
+        return new Action(new Action.Kind(name, Charge.REQUEST, Action.Audience.USERS, false), rights);
+    }
+
+    // ---- the objects of audited actions
+
+    private static Action on(String kind, String name, Action action) {
+        return action.audited(caller -> kind + " \"" + name + "\"");
+    }
+
+    private static Action onUser(String user, Action action) {
+        return action.audited(
+                caller -> "user \"" + (user.isEmpty() ? caller.user().orElse("") : user) + "\"");
+    }
+
+    private static Action onCluster(Action action) {
+        return action.audited(caller -> Resource.CLUSTER.label());
+    }
+}

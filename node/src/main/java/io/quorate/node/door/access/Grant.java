@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.access;
+
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.ClusterView.TopicView;
+import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.cluster.security.Decision;
+import io.quorate.node.cluster.security.Rule;
+import io.quorate.node.cluster.security.Security;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+
+/**
+ * The way to the node for one action that the door has allowed. Answers that name topics, groups or rules come from the
+ * methods here, which leave out the parts that the caller may not describe. Event loop only.
+ */
+public final class Grant {
+    /** Carries out an action. */
+    public interface Work<T> {
+        /** @param answer takes the outcome once, even if the client has gone: the door audits it */
+        void run(Grant grant, Consumer<Result<T>> answer);
+    }
+
+    private final Callers all;
+    private final Caller caller;
+    private final Action.Kind action;
+
+    Grant(Callers all, Caller caller, Action.Kind action) {
+        this.all = all;
+        this.caller = caller;
+        this.action = action;
+    }
+
+    public Caller caller() {
+        return caller;
+    }
+
+    /** Ask again after each wait: the node may have stopped serving. */
+    public NodeApi node() {
+        return all.node.get();
+    }
+
+    public Security security() {
+        return all.security;
+    }
+
+    public VisibleCluster cluster() {
+        ClusterView view = node().view();
+        return this.<VisibleCluster>show(
+                new VisibleCluster.Whole(view), (whole, viewer) -> VisibleParts.ofCluster(view, viewer));
+    }
+
+    /** For a client that looks for the leaders of one topic. It misses nothing, so the mode observe reports nothing. */
+    public VisibleCluster clusterFor(String topic) {
+        ClusterView view = node().viewOf(topic);
+        return caller.isRestricted()
+                ? VisibleParts.ofCluster(view, new Viewer(caller))
+                : new VisibleCluster.Whole(view);
+    }
+
+    public List<TopicView> topics() {
+        return show(node().view().topics(), VisibleParts::ofTopics);
+    }
+
+    public Result<GroupApi> groups() {
+        return node().groups().map(groups -> new VisibleGroups(groups, this));
+    }
+
+    /** @param principal empty for all principals */
+    public List<Rule> rulesOf(String principal) {
+        AccessState state = security().state();
+        return show(principal.isEmpty() ? state.rules() : state.rulesOf(principal), VisibleParts::ofRules);
+    }
+
+    /** Answers as if security were on. */
+    public Decision decide(String user, Right right) {
+        return show(
+                security().state().decide(user, right.operation(), right.resource()),
+                (decision, viewer) -> VisibleParts.ofDecision(decision, right, viewer));
+    }
+
+    /** Notes the topics in an answer that the leader has filtered. In the mode observe, this node reports for it. */
+    public void onRelayed(List<String> topics) {
+        show(topics, VisibleParts::ofNames);
+    }
+
+    <T> T show(T answer, BiFunction<T, Viewer, T> filter) {
+        return caller.show(action, answer, filter);
+    }
+}

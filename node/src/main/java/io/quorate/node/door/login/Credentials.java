@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.login;
+
+import io.quorate.node.cluster.security.Token;
+
+/** The proof of its identity that a client has sent, in whatever protocol. */
+public sealed interface Credentials {
+    /** The client has sent nothing. The certificate of its connection decides, if there is one. */
+    Credentials NONE = new None();
+
+    /** Returns the kind and public id of the credential for the audit log, whether it is valid or not. */
+    String label(Origin origin);
+
+    record None() implements Credentials {
+        @Override
+        public String label(Origin origin) {
+            return origin.certificate().map(ClientCertificate::label).orElse("");
+        }
+    }
+
+    record Password(String user, String password) implements Credentials {
+        @Override
+        public String label(Origin origin) {
+            return "password";
+        }
+
+        /** An unknown name may be a misplaced password, so both are left out. */
+        @Override
+        public String toString() {
+            return "Password";
+        }
+    }
+
+    record Bearer(String token) implements Credentials {
+        @Override
+        public String label(Origin origin) {
+            return Token.idOf(token).map(id -> "token " + id).orElse("token");
+        }
+
+        @Override
+        public String toString() {
+            return "Bearer";
+        }
+    }
+
+    /** @param kind "password" if the protocol could tell that much, or else empty */
+    record Malformed(String kind) implements Credentials {
+        @Override
+        public String label(Origin origin) {
+            return kind;
+        }
+    }
+
+    /** Another node has checked the credentials, and passes the request on. Only the peer port may claim that. */
+    record Forwarded(Identity identity, String credential) implements Credentials {
+        @Override
+        public String label(Origin origin) {
+            return credential;
+        }
+    }
+}

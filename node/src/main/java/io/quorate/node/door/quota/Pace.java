@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.quota;
+
+import java.util.Optional;
+
+/**
+ * Delays the next message of a client, for its quota and then for its slice of the event loop. The protocol reads
+ * nothing meanwhile, so its flow control holds back the client. Event loop only.
+ */
+public final class Pace {
+    private final Tenant tenant;
+    private final ClientSlices slices;
+    private final boolean carriesBatches;
+    private final Runnable awaitSlice = this::awaitSlice;
+    private final Runnable onTurn = this::onTurn;
+    private Optional<TokenBucket> pausedBy = Optional.empty();
+    private Runnable takeMessage = () -> {};
+
+    Pace(Tenant tenant, ClientSlices slices, boolean carriesBatches) {
+        this.tenant = tenant;
+        this.slices = slices;
+        this.carriesBatches = carriesBatches;
+    }
+
+    /** Runs {@code takeMessage} when it is the client's turn, perhaps at once. It replaces one that still waits. */
+    public void next(Runnable takeMessage) {
+        this.takeMessage = takeMessage;
+        if (carriesBatches && tenant instanceof MeteredUser user) {
+            pausedBy = user.pausingSessions();
+        }
+        pausedBy.ifPresentOrElse(bucket -> bucket.pause(awaitSlice), awaitSlice);
+    }
+
+    /** Runs the work on a message, and counts its time. */
+    public void measure(Runnable work) {
+        slices.measure(work);
+    }
+
+    /** Gives up the client's place in the queues. */
+    public void close() {
+        pausedBy.ifPresent(bucket -> bucket.forget(awaitSlice));
+        slices.forget(tenant, onTurn);
+    }
+
+    private void awaitSlice() {
+        slices.enter(tenant, onTurn);
+    }
+
+    private void onTurn() {
+        takeMessage.run();
+    }
+}

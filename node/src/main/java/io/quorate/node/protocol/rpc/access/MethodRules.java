@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc.access;
+
+import static io.quorate.node.protocol.rpc.access.MethodRule.rule;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.quorate.node.door.access.Action;
+import io.quorate.node.door.access.Actions;
+import io.quorate.v1.AlterTopicRequest;
+import io.quorate.v1.ChangeClusterRequest;
+import io.quorate.v1.ClusterServiceGrpc;
+import io.quorate.v1.DescribeGroupResponse;
+import io.quorate.v1.GroupPartition;
+import io.quorate.v1.GroupServiceGrpc;
+import io.quorate.v1.JoinRequest;
+import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.MemberHello;
+import io.quorate.v1.OffsetCommit;
+import io.quorate.v1.ResetRequest;
+import io.quorate.v1.ResetTarget;
+import io.quorate.v1.SecurityServiceGrpc;
+import io.quorate.v1.TopicServiceGrpc;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The action of every method that clients can call. A node does not start if a method has none. The switches have no
+ * default, so a new case of a request does not compile without an action.
+ */
+final class MethodRules {
+    private static final List<MethodRule<?, ?>> ALL = Stream.of(
+                    log(), topics(), groups(), cluster(), security(), standard())
+            .flatMap(List::stream)
+            .toList();
+
+    private MethodRules() {}
+
+    /** Only the check of health needs no login. */
+    static boolean isOpenToAll(MethodDescriptor<?, ?> method) {
+        return method.getFullMethodName().equals(HealthGrpc.getCheckMethod().getFullMethodName());
+    }
+
+    @SuppressWarnings("unchecked") // Methods with the same name have the same messages.
+    static <Q, P> MethodRule<Q, P> of(MethodDescriptor<Q, P> method) {
+        String name = method.getFullMethodName();
+        return (MethodRule<Q, P>) ALL.stream()
+                .filter(rule -> rule.method().getFullMethodName().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException(name + " has no access rule; add one to MethodRules"));
+    }
+
+    private static List<MethodRule<?, ?>> log() {
+        return List.of(
+                rule(LogServiceGrpc.getAppendMethod(), request -> Actions.append(request.getTopic())),
+                rule(LogServiceGrpc.getReadMethod(), request -> Actions.read(request.getTopic())),
+                rule(LogServiceGrpc.getGetTailMethod(), request -> Actions.getTail(request.getTopic())),
+                rule(LogServiceGrpc.getFindOffsetMethod(), request -> Actions.findOffset(request.getTopic())),
+                rule(LogServiceGrpc.getTrimMethod(), request -> Actions.trim(request.getTopic())),
+                rule(LogServiceGrpc.getAppendSessionMethod(), Actions.APPEND_SESSION),
+                rule(LogServiceGrpc.getMultiAppendMethod(), Actions.MULTI_APPEND),
+                rule(LogServiceGrpc.getMultiReadMethod(), Actions.MULTI_READ));
+    }
+
+    private static List<MethodRule<?, ?>> topics() {
+        return List.of(
+                rule(TopicServiceGrpc.getListTopicsMethod(), Actions.LIST_TOPICS),
+                rule(TopicServiceGrpc.getDescribeTopicMethod(), request -> Actions.describeTopic(request.getTopic())),
+                rule(TopicServiceGrpc.getCreateTopicMethod(), request -> Actions.createTopic(request.getTopic())),
+                rule(TopicServiceGrpc.getDeleteTopicMethod(), request -> Actions.deleteTopic(request.getTopic())),
+                rule(TopicServiceGrpc.getAlterTopicMethod(), MethodRules::toAlter));
+    }
+
+    private static Action toAlter(AlterTopicRequest request) {
+        return Actions.alterTopic(
+                request.getTopic(),
+                request.getConfig().hasRetentionMs() || request.getConfig().hasRetentionBytes());
+    }
+
+    private static List<MethodRule<?, ?>> groups() {
+        return List.of(
+                rule(GroupServiceGrpc.getListGroupsMethod(), Actions.LIST_GROUPS),
+                rule(
+                        GroupServiceGrpc.getFindCoordinatorMethod(),
+                        request -> Actions.findCoordinator(request.getGroup())),
+                rule(GroupServiceGrpc.getLeaveMethod(), request -> Actions.leave(request.getGroup())),
+                rule(GroupServiceGrpc.getDeleteGroupMethod(), request -> Actions.deleteGroup(request.getGroup())),
+                rule(GroupServiceGrpc.getDescribeGroupMethod(), request -> Actions.describeGroup(request.getGroup()))
+                        .relaying(MethodRules::topicsOfGroup),
+                rule(
+                                GroupServiceGrpc.getGetOffsetsMethod(),
+                                request -> Actions.getOffsets(request.getGroup(), request.getTopicsList().stream()))
+                        .relaying(response -> topicsOf(response.getPartitionsList())),
+                rule(GroupServiceGrpc.getJoinMethod(), MethodRules::toJoin),
+                rule(
+                        GroupServiceGrpc.getCommitMethod(),
+                        request -> Actions.commit(
+                                request.getGroup(),
+                                request.getOffsetsList().stream().map(OffsetCommit::getTopic))),
+                rule(GroupServiceGrpc.getResetMethod(), MethodRules::toReset)
+                        .relaying(response -> topicsOf(response.getPartitionsList())),
+                rule(
+                        GroupServiceGrpc.getDeleteOffsetsMethod(),
+                        request -> Actions.deleteOffsets(request.getGroup(), request.getTopicsList().stream())));
+    }
+
+    private static Action toJoin(JoinRequest request) {
+        MemberHello hello = request.getHello();
+        return switch (request.getRequestCase()) {
+            case HELLO -> Actions.join(hello.getGroup(), hello.getTopicsList().stream());
+            case HEARTBEAT, REQUEST_NOT_SET -> Actions.HEARTBEAT;
+        };
+    }
+
+    private static Action toReset(ResetRequest request) {
+        return Actions.reset(
+                request.getGroup(), request.getTargetsList().stream().map(ResetTarget::getTopic), request.getDryRun());
+    }
+
+    private static List<String> topicsOfGroup(DescribeGroupResponse group) {
+        return Stream.concat(
+                        topicsOf(group.getPartitionsList()).stream(),
+                        group.getMembersList().stream().flatMap(member -> member.getTopicsList().stream()))
+                .toList();
+    }
+
+    private static List<String> topicsOf(List<GroupPartition> partitions) {
+        return partitions.stream().map(GroupPartition::getTopic).toList();
+    }
+
+    private static List<MethodRule<?, ?>> cluster() {
+        return List.of(
+                rule(ClusterServiceGrpc.getDescribeClusterMethod(), Actions.DESCRIBE_CLUSTER),
+                rule(ClusterServiceGrpc.getListEventsMethod(), Actions.LIST_EVENTS),
+                rule(ClusterServiceGrpc.getChangeClusterMethod(), MethodRules::toChange),
+                rule(ClusterServiceGrpc.getAcceptLossMethod(), request -> Actions.acceptLoss(request.getTopic())));
+    }
+
+    private static Action toChange(ChangeClusterRequest request) {
+        return switch (request.getChangeCase()) {
+            case ADD_NODE, REMOVE_NODE, READMIT_NODE, REPLACE_NODE, MOVE_PARTITION, CHANGE_NOT_SET ->
+                Actions.CHANGE_CLUSTER;
+            case REBALANCE -> request.getRebalance().getDryRun() ? Actions.PLAN_REBALANCE : Actions.CHANGE_CLUSTER;
+        };
+    }
+
+    private static List<MethodRule<?, ?>> security() {
+        return List.of(
+                rule(SecurityServiceGrpc.getWhoAmIMethod(), Actions.WHO_AM_I),
+                rule(SecurityServiceGrpc.getSetSecurityModeMethod(), Actions.SET_SECURITY_MODE),
+                rule(SecurityServiceGrpc.getListUsersMethod(), Actions.LIST_USERS),
+                rule(SecurityServiceGrpc.getAddAclsMethod(), Actions.ADD_ACLS),
+                rule(SecurityServiceGrpc.getRemoveAclsMethod(), Actions.REMOVE_ACLS),
+                rule(SecurityServiceGrpc.getSetQuotaMethod(), Actions.SET_QUOTA),
+                rule(SecurityServiceGrpc.getListQuotasMethod(), Actions.LIST_QUOTAS),
+                rule(SecurityServiceGrpc.getCreateUserMethod(), request -> Actions.createUser(request.getUser())),
+                rule(SecurityServiceGrpc.getAlterUserMethod(), request -> Actions.alterUser(request.getUser())),
+                rule(SecurityServiceGrpc.getDeleteUserMethod(), request -> Actions.deleteUser(request.getUser())),
+                rule(SecurityServiceGrpc.getSetPasswordMethod(), request -> Actions.setPassword(request.getUser())),
+                rule(SecurityServiceGrpc.getCreateTokenMethod(), request -> Actions.createToken(request.getUser())),
+                rule(SecurityServiceGrpc.getListTokensMethod(), request -> Actions.listTokens(request.getUser())),
+                rule(SecurityServiceGrpc.getCheckAccessMethod(), request -> Actions.checkAccess(request.getUser())),
+                rule(SecurityServiceGrpc.getRevokeTokenMethod(), request -> Actions.revokeToken(request.getId())),
+                rule(SecurityServiceGrpc.getListAclsMethod(), request -> Actions.listAcls(request.getPrincipal())));
+    }
+
+    private static List<MethodRule<?, ?>> standard() {
+        return List.of(
+                rule(HealthGrpc.getWatchMethod(), Actions.WATCH_HEALTH), reflection("v1"), reflection("v1alpha"));
+    }
+
+    /** gRPC serves both versions with the messages of the newer one. */
+    private static MethodRule<?, ?> reflection(String version) {
+        String name = "grpc.reflection." + version + ".ServerReflection/ServerReflectionInfo";
+        var method = ServerReflectionGrpc.getServerReflectionInfoMethod().toBuilder()
+                .setFullMethodName(name)
+                .build();
+        return rule(method, Actions.REFLECT);
+    }
+}
