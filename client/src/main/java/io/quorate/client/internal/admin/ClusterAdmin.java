@@ -21,8 +21,8 @@ import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.HostAndPort;
 import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.client.internal.route.Cluster;
-import io.quorate.client.internal.route.PartitionCall;
 import io.quorate.client.internal.route.PartitionOffsets;
+import io.quorate.client.internal.route.PartitionRequest;
 import io.quorate.client.internal.route.ReadSource;
 import io.quorate.v1.AddNode;
 import io.quorate.v1.AlterTopicRequest;
@@ -74,7 +74,7 @@ public final class ClusterAdmin implements AsyncAdmin {
                 .setConfig(config(options))
                 .build();
         String what = "creation of topic '" + topic + "'";
-        return AdminCall.change(cluster, what, TopicServiceGrpc.getCreateTopicMethod(), request)
+        return MetadataRoute.change(cluster, what, TopicServiceGrpc.getCreateTopicMethod(), request)
                 .thenApply(response -> noted(response.getTopic()))
                 .exceptionallyCompose(
                         error -> mayBeOurs(error, Kind.TOPIC_EXISTS) ? existing(request, error) : failedFuture(error));
@@ -107,7 +107,7 @@ public final class ClusterAdmin implements AsyncAdmin {
 
     @Override
     public CompletableFuture<List<TopicInfo>> listTopics() {
-        return AdminCall.ask(
+        return MetadataRoute.ask(
                         cluster,
                         "list of topics",
                         TopicServiceGrpc.getListTopicsMethod(),
@@ -125,7 +125,7 @@ public final class ClusterAdmin implements AsyncAdmin {
     private CompletableFuture<TopicInfo> describe(String topic, String what) {
         DescribeTopicRequest request =
                 DescribeTopicRequest.newBuilder().setTopic(topic).build();
-        return AdminCall.ask(cluster, what, TopicServiceGrpc.getDescribeTopicMethod(), request)
+        return MetadataRoute.ask(cluster, what, TopicServiceGrpc.getDescribeTopicMethod(), request)
                 .thenApply(response -> noted(response.getTopic()));
     }
 
@@ -152,7 +152,7 @@ public final class ClusterAdmin implements AsyncAdmin {
                 .setReplicationFactor(replicationFactor)
                 .setConfig(config(options));
         return groupId(topic, what)
-                .thenCompose(id -> AdminCall.change(
+                .thenCompose(id -> MetadataRoute.change(
                         cluster,
                         what,
                         TopicServiceGrpc.getAlterTopicMethod(),
@@ -188,7 +188,7 @@ public final class ClusterAdmin implements AsyncAdmin {
         String what = "deletion of topic '" + topic + "'";
         DeleteTopicRequest.Builder request = DeleteTopicRequest.newBuilder().setTopic(topic);
         return groupId(topic, what)
-                .thenCompose(id -> AdminCall.change(
+                .thenCompose(id -> MetadataRoute.change(
                         cluster,
                         what,
                         TopicServiceGrpc.getDeleteTopicMethod(),
@@ -209,14 +209,14 @@ public final class ClusterAdmin implements AsyncAdmin {
     @Override
     public CompletableFuture<TailInfo> trim(String topic, int partition, long offset) {
         requireNotNegative("offset", offset);
-        return PartitionCall.change(
+        return PartitionRequest.change(
                         cluster, topic, partition, LogServiceGrpc.getTrimMethod(), groupId -> TrimRequest.newBuilder()
                                 .setTopic(topic)
                                 .setPartition(partition)
                                 .setGroupId(groupId)
                                 .setBeforeOffset(offset)
                                 .build())
-                .thenApply(answer -> AdminAnswers.tail(answer.response()));
+                .thenApply(AdminAnswers::tail);
     }
 
     @Override
@@ -228,7 +228,7 @@ public final class ClusterAdmin implements AsyncAdmin {
     }
 
     private CompletableFuture<ChangeClusterResponse> change(String what, ChangeClusterRequest.Builder request) {
-        return AdminCall.change(cluster, what, ClusterServiceGrpc.getChangeClusterMethod(), request.build());
+        return MetadataRoute.change(cluster, what, ClusterServiceGrpc.getChangeClusterMethod(), request.build());
     }
 
     @Override
@@ -301,7 +301,7 @@ public final class ClusterAdmin implements AsyncAdmin {
 
     @Override
     public CompletableFuture<ClusterInfo> describeCluster() {
-        return AdminCall.ask(
+        return MetadataRoute.ask(
                         cluster,
                         "description of the cluster",
                         ClusterServiceGrpc.getDescribeClusterMethod(),

@@ -51,7 +51,7 @@ public final class GroupAdmin implements Groups {
     @Override
     public List<GroupSummary> list() {
         ListGroupsResponse response = cluster.loop()
-                .await(AdminCall.ask(
+                .await(MetadataRoute.ask(
                         cluster,
                         "list of groups",
                         GroupServiceGrpc.getListGroupsMethod(),

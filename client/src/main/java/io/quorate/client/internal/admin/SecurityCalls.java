@@ -288,11 +288,11 @@ public final class SecurityCalls implements SecurityAdmin {
     }
 
     private <Q, R> R ask(String what, MethodDescriptor<Q, R> method, Q request) {
-        return await(what, () -> AdminCall.ask(cluster, what, method, request));
+        return await(what, () -> MetadataRoute.ask(cluster, what, method, request));
     }
 
     private <Q extends Message, R> R change(String what, MethodDescriptor<Q, R> method, Q request) {
-        return await(what, () -> AdminCall.change(cluster, what, method, withNewId(request)));
+        return await(what, () -> MetadataRoute.change(cluster, what, method, withNewId(request)));
     }
 
     /** All attempts carry one id, so the cluster applies only one of them. A new token's secret serves as its id. */

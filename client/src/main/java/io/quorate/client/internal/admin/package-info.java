@@ -3,7 +3,7 @@
  * How does a client change topics and nodes?
  *
  * <p>Read {@link io.quorate.client.internal.admin.ClusterAdmin} first, then
- * {@link io.quorate.client.internal.admin.AdminCall}. {@link io.quorate.client.internal.admin.BlockingAdmin} only
+ * {@link io.quorate.client.internal.admin.MetadataRoute}. {@link io.quorate.client.internal.admin.BlockingAdmin} only
  * waits.
  */
 @NullMarked

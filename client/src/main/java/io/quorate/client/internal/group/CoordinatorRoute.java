@@ -4,22 +4,23 @@ package io.quorate.client.internal.group;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.internal.net.Backoff;
-import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.HostAndPort;
 import io.quorate.client.internal.net.NodeConnection;
+import io.quorate.client.internal.route.Call;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.Outage;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Leads one request or member to the coordinator of its group. Any node is asked, and its refusal names the
  * coordinator. Loop only.
  */
-final class CoordinatorRoute {
+final class CoordinatorRoute implements Call.Route {
     /** A node that has just started takes a moment to learn which features the cluster has. */
     private static final int ANSWERS_TO_BELIEVE_NO_FEATURE = 30;
 
@@ -34,8 +35,11 @@ final class CoordinatorRoute {
     private Optional<NodeConnection> silent = Optional.empty();
     private Optional<Failure> lastRefusal = Optional.empty();
     private int failures;
+    /** The time for one attempt of a call. It grows with each timeout, so that a slow coordinator gets to answer. */
+    private long attemptNanos;
 
-    CoordinatorRoute(Cluster cluster, Coordinators coordinators, String group) {
+    CoordinatorRoute(Cluster cluster, Coordinators coordinators, String group, long attemptNanos) {
+        this.attemptNanos = attemptNanos;
         this.cluster = cluster;
         this.coordinators = coordinators;
         this.group = group;
@@ -53,7 +57,29 @@ final class CoordinatorRoute {
                 .min(Comparator.comparing(node -> node.hasFailed() || silent.equals(Optional.of(node)))));
     }
 
-    void succeeded(NodeConnection node) {
+    @Override
+    public void seek(Call<?, ?> call) {
+        choose().ifPresentOrElse(node -> call.send(node, attemptNanos), () -> call.retryIn(pauseNanos()));
+    }
+
+    @Override
+    public void onFailure(Call<?, ?> call, NodeConnection node, Failure failure) {
+        if (failure.is("DEADLINE_EXCEEDED")) {
+            attemptNanos += TimeUnit.SECONDS.toNanos(1);
+        }
+        Optional<Failure> mismatch = cluster.tlsMismatch();
+        if (mismatch.isPresent()) {
+            call.fail(mismatch.get().toException(call.what(), call.outcome()));
+        } else if (mayPass(failure) && !failure.is("FENCED")) {
+            // FENCED is about the generation that the request itself names.
+            call.retryIn(failed(node, failure));
+        } else {
+            call.fail(refused(call.what(), failure, call.outcome()));
+        }
+    }
+
+    @Override
+    public void onAnswer(NodeConnection node) {
         coordinators.remember(group, node);
         tried.clear();
         silent = Optional.empty();
@@ -120,10 +146,9 @@ final class CoordinatorRoute {
         return failure.toException(what + ": " + failure.message(), false, outcome);
     }
 
-    /** The error of a request that no coordinator has answered in time. */
-    QuorateException timedOut(String what, Outcome outcome) {
-        String text = what + " did not succeed within "
-                + Durations.millis(cluster.config().requestTimeout()) + " ms";
+    @Override
+    public QuorateException timedOut(String what, Outcome outcome) {
+        String text = what + " did not succeed " + cluster.withinTimeout();
         Outage outage = cluster.outage(lastRefusal);
         String refused = lastRefusal.map(refusal -> ": " + refusal.message()).orElse("");
         return outage.toException(text + refused + "; tried " + outage.nodesAndCauses(), true, outcome);

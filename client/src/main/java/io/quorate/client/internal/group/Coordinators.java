@@ -2,8 +2,8 @@
 package io.quorate.client.internal.group;
 
 import io.grpc.MethodDescriptor;
-import io.quorate.client.internal.net.Attempts;
 import io.quorate.client.internal.net.NodeConnection;
+import io.quorate.client.internal.route.Call;
 import io.quorate.client.internal.route.Cluster;
 import java.util.HashMap;
 import java.util.Map;
@@ -33,22 +33,22 @@ public final class Coordinators {
      * @param what the request and its subject, for messages
      */
     public <Q, R> CompletableFuture<R> ask(String group, String what, MethodDescriptor<Q, R> method, Q request) {
-        return new CoordinatorCall<>(route(group), what, method, request, new Attempts(false), ATTEMPT_NANOS).start();
+        return new Call<>(cluster, route(group), what, method, () -> request, false).start();
     }
 
     /** As {@link #ask}, for a change. It may be sent more than once. */
     public <Q, R> CompletableFuture<R> change(String group, String what, MethodDescriptor<Q, R> method, Q request) {
-        return new CoordinatorCall<>(route(group), what, method, request, new Attempts(true), ATTEMPT_NANOS).start();
+        return new Call<>(cluster, route(group), what, method, () -> request, true).start();
     }
 
     /** As {@link #change}, but leaves a silent node sooner. */
     <Q, R> CompletableFuture<R> changeAsMember(String group, String what, MethodDescriptor<Q, R> method, Q request) {
-        return new CoordinatorCall<>(route(group), what, method, request, new Attempts(true), MEMBER_ATTEMPT_NANOS)
-                .start();
+        CoordinatorRoute route = new CoordinatorRoute(cluster, this, group, MEMBER_ATTEMPT_NANOS);
+        return new Call<>(cluster, route, what, method, () -> request, true).start();
     }
 
     CoordinatorRoute route(String group) {
-        return new CoordinatorRoute(cluster, this, group);
+        return new CoordinatorRoute(cluster, this, group, ATTEMPT_NANOS);
     }
 
     Optional<NodeConnection> of(String group) {

@@ -171,7 +171,7 @@ final class JoinStream {
             answered = true;
             silences = 0;
             node.succeeded(epoch);
-            route.succeeded(node);
+            route.onAnswer(node);
             Sent confirmed = null;
             while (!unconfirmed.isEmpty() && unconfirmed.element().sequence() <= response.getAcknowledged()) {
                 confirmed = unconfirmed.remove();

@@ -8,6 +8,7 @@ import io.quorate.client.ClientMetrics;
 import io.quorate.client.internal.net.Backoff;
 import io.quorate.client.internal.net.ClientLoop;
 import io.quorate.client.internal.net.Dialer;
+import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.GuardedMetrics;
 import io.quorate.client.internal.net.HostAndPort;
@@ -118,6 +119,11 @@ public final class Cluster {
     /** The application's metrics. Their methods never throw. Any thread. */
     public ClientMetrics metrics() {
         return metrics;
+    }
+
+    /** The request timeout, for messages. */
+    public String withinTimeout() {
+        return "within " + Durations.millis(config.requestTimeout()) + " ms";
     }
 
     public Backoff newBackoff() {

@@ -15,9 +15,9 @@ public final class PartitionOffsets {
     private PartitionOffsets() {}
 
     /** The low-water mark and the high-water mark. */
-    public static CompletableFuture<PartitionCall.Answered<GetTailResponse>> tail(
+    public static CompletableFuture<PartitionRequest.Answered<GetTailResponse>> tail(
             Cluster cluster, String topic, int partition, ReadSource source) {
-        return PartitionCall.ask(
+        return PartitionRequest.ask(
                 cluster,
                 topic,
                 partition,
@@ -32,9 +32,9 @@ public final class PartitionOffsets {
     }
 
     /** The first kept record that was appended at this time or later. */
-    public static CompletableFuture<PartitionCall.Answered<FindOffsetResponse>> since(
+    public static CompletableFuture<PartitionRequest.Answered<FindOffsetResponse>> since(
             Cluster cluster, String topic, int partition, long appendTimeMillis, ReadSource source) {
-        return PartitionCall.ask(
+        return PartitionRequest.ask(
                 cluster,
                 topic,
                 partition,
