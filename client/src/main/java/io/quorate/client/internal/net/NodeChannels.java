@@ -193,8 +193,10 @@ final class NodeChannels {
     void endSilent() {
         if (!former.isEmpty()) {
             long now = loop.nanoTime();
+            former.removeIf(link -> link.channel.isTerminated());
+            // Requests get no sign of life while the node works on them, and have deadlines of their own.
             List<Link> silent = former.stream()
-                    .filter(link -> now - link.lastHeardNanos > LONGEST_SILENCE_NANOS)
+                    .filter(link -> link.lasting > 0 && now - link.lastHeardNanos > LONGEST_SILENCE_NANOS)
                     .toList();
             former.removeAll(silent);
             silent.forEach(link -> link.channel.shutdownNow());

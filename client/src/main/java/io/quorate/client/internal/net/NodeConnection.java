@@ -122,8 +122,10 @@ public final class NodeConnection {
             // The node may come back as a newer release.
             lackedAtNanos.clear();
             timeouts = tooLate ? timeouts + 1 : 0;
-            if (timeouts > 0 && timeouts % TIMEOUTS_TO_RECONNECT != 0) {
-                // The node may be busy, and about to answer. A new connection would have to start all over.
+            // A connection that worked and falls silent may have been dropped by a firewall.
+            boolean worked = answered && !backoff.hasFailed();
+            if (!worked && timeouts % TIMEOUTS_TO_RECONNECT != 0) {
+                // The node may be busy, and about to accept this connection. Another one would have to start all over.
                 channelEpoch = epoch;
             }
             retryAtNanos = loop.nanoTime() + backoff.nextNanos();
@@ -132,7 +134,7 @@ public final class NodeConnection {
 
     /**
      * Lets the next call open a new connection, unless the present one is younger than this time. It is for a caller that
-     * has met a silence and cannot wait for several timeouts: a firewall may have dropped all earlier connections.
+     * has met a silence, here or at another node: a firewall may have dropped all earlier connections.
      */
     public void reconnectIfOlderThan(long nanos) {
         if (channels.hadRequestLinkAt(nanos)) {
