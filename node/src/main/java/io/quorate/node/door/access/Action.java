@@ -28,8 +28,6 @@ public final class Action {
      */
     record Kind(String name, Charge charge, Audience audience, boolean lasts) {}
 
-    private static final Supplier<List<String>> NO_ARGUMENTS = () -> List.of("");
-
     final Kind kind;
 
     /** The rights that a caller needs, all of them. */
@@ -42,7 +40,7 @@ public final class Action {
     final Supplier<List<String>> arguments;
 
     Action(Kind kind, Function<Caller, List<Right>> rights) {
-        this(kind, rights, Optional.empty(), 0, NO_ARGUMENTS);
+        this(kind, rights, Optional.empty(), 0, () -> List.of(""));
     }
 
     private Action(
