@@ -11,6 +11,7 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.peer.GrpcTransport;
+import io.quorate.node.protocol.port.Negotiator;
 import io.quorate.node.protocol.port.OpenCalls;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.GrpcServers;
@@ -73,7 +74,7 @@ final class Listeners {
     Server openForClients(HealthReporter health) {
         InetSocketAddress address = options.clientListen();
         NettyServerBuilder server = GrpcServers.forClients(
-                address, entrances.clients().credentials(), loop, settings.maxTopicBatchBytes(), unread);
+                address, Negotiator.credentialsOf(entrances.clients()), loop, settings.maxTopicBatchBytes(), unread);
         server.intercept(new OpenCalls(loop, loop, OpenCalls.MAX_CALLS));
         long unfinishedBytes = Math.max(MIN_UNFINISHED_CLIENT_BYTES, settings.maxInflightBytes());
         RequestGuard guard = new RequestGuard(server, loop, loop.clock(), unfinishedBytes);
@@ -95,7 +96,10 @@ final class Listeners {
     Server openForPeers(CallGate gate) {
         InetSocketAddress address = options.peerListen();
         NettyServerBuilder server = GrpcServers.forPeers(
-                address, entrances.peers().credentials(transport::checksumsFor), loop, settings.maxTopicBatchBytes());
+                address,
+                Negotiator.credentialsOf(entrances.peers(), transport::checksumsFor),
+                loop,
+                settings.maxTopicBatchBytes());
         RequestGuard guard = new RequestGuard(server, loop, loop.clock(), UNFINISHED_PEER_BYTES);
         guard.addPeerService(ServerInterceptors.intercept(transport.service(), gate));
         if (options.faultInjection()) {

@@ -11,6 +11,7 @@ import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.protobuf.services.HealthStatusManager;
+import io.quorate.node.protocol.port.Negotiator;
 import io.quorate.node.protocol.port.Port;
 import io.quorate.node.protocol.rpc.GrpcServers;
 import io.quorate.node.server.NettyEventLoop;
@@ -33,7 +34,7 @@ public final class HealthPort implements AutoCloseable {
 
     /** Returns the number of the port. */
     public int open(Port port, ServerInterceptor... interceptors) throws IOException {
-        server = GrpcServers.forPeers(new InetSocketAddress("127.0.0.1", 0), port.credentials(), loop, 1024)
+        server = GrpcServers.forPeers(new InetSocketAddress("127.0.0.1", 0), Negotiator.credentialsOf(port), loop, 1024)
                 .addService(ServerInterceptors.intercept(health.getHealthService(), interceptors))
                 .build()
                 .start();

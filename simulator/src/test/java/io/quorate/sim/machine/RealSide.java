@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Server;
 import io.quorate.node.protocol.peer.GrpcTransport;
+import io.quorate.node.protocol.port.Negotiator;
 import io.quorate.node.protocol.port.Port;
 import io.quorate.node.protocol.rpc.GrpcServers;
 import io.quorate.node.protocol.tls.NodeTls;
@@ -74,7 +75,7 @@ final class RealSide extends Side {
         Port port = Port.forPeers(NodeTls.OFF, loop, loop, 16);
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         try {
-            return GrpcServers.forPeers(anyPort, port.credentials(transport::checksumsFor), loop, 1 << 20)
+            return GrpcServers.forPeers(anyPort, Negotiator.credentialsOf(port, transport::checksumsFor), loop, 1 << 20)
                     .addService(transport.service())
                     .build()
                     .start();

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.port;
 
-import io.grpc.Attributes;
-import io.grpc.Grpc;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -12,16 +10,17 @@ import io.grpc.netty.shaded.io.netty.channel.socket.DuplexChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes one connection from its first byte to gRPC, and then leaves the pipeline. Event loop only.
+ * Takes one connection from its first byte to its protocol, and then leaves the pipeline. Event loop only.
  *
  * <pre>
- *     first byte --- 0x16 ---> TLS handshake ---> a place at the port ---> gRPC
+ *     first byte --- 0x16 ---> TLS handshake ---> a place at the port ---> the protocol
  *          |                                              ^
  *          +--- other ---> is plain text allowed? --yes---+
  * </pre>
@@ -43,7 +42,7 @@ final class Arrival extends ChannelDuplexHandler {
     private final Port port;
     private final Channel connection;
     private final HandshakeTurns turns;
-    private final Consumer<Attributes> toGrpc;
+    private final Consumer<Optional<SSLSession>> onAdmitted;
 
     /** The bytes that came before the handshake got its first turn. */
     private final Queue<ByteBuf> early = new ArrayDeque<>();
@@ -52,11 +51,11 @@ final class Arrival extends ChannelDuplexHandler {
     private Runnable lastStep = () -> {};
     private int unfinishedSteps;
 
-    Arrival(Port port, Channel connection, HandshakeTurns turns, Consumer<Attributes> toGrpc) {
+    Arrival(Port port, Channel connection, HandshakeTurns turns, Consumer<Optional<SSLSession>> onAdmitted) {
         this.port = port;
         this.connection = connection;
         this.turns = turns;
-        this.toGrpc = toGrpc;
+        this.onAdmitted = onAdmitted;
     }
 
     @Override
@@ -97,7 +96,7 @@ final class Arrival extends ChannelDuplexHandler {
                 early.clear();
             });
         } else if (port.takesPlainText(connection)) {
-            enter(Attributes.EMPTY, false);
+            enter(Optional.empty());
         } else {
             state = State.REFUSED;
             port.failed(connection, "it came in plain text, but tls.mode is require");
@@ -146,18 +145,14 @@ final class Arrival extends ChannelDuplexHandler {
             port.failed(RefusedHandshake.outdated(connection.remoteAddress(), session, "its certificate has expired"));
             connection.close();
         } else {
-            enter(
-                    Attributes.newBuilder()
-                            .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session)
-                            .build(),
-                    true);
+            enter(Optional.of(session));
         }
     }
 
-    private void enter(Attributes attributes, boolean encrypted) {
-        if (port.admit(connection, encrypted)) {
+    private void enter(Optional<SSLSession> session) {
+        if (port.admit(connection, session.isPresent())) {
             state = State.ADMITTED;
-            toGrpc.accept(attributes);
+            onAdmitted.accept(session);
             connection.pipeline().remove(this);
         } else {
             state = State.REFUSED;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.port;
 
+import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -23,7 +24,7 @@ import java.util.function.Function;
  * plain text on one port, so this class uses its internal API. {@code SecuredPortTest} shows whether it still works
  * after an upgrade.
  */
-final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
+public final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
     /** To gRPC every connection is plain, because TLS lies before it in the pipeline. */
     private final InternalProtocolNegotiator.ProtocolNegotiator plain = InternalProtocolNegotiators.serverPlaintext();
 
@@ -35,8 +36,14 @@ final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator 
         this.insteadOfTls = insteadOfTls;
     }
 
-    static ServerCredentials credentialsOf(Port port, Optional<Function<Channel, ChannelHandler>> insteadOfTls) {
-        return InternalNettyServerCredentials.create(new Negotiator(port, insteadOfTls));
+    /** Puts the port in front of a gRPC server. Any thread. */
+    public static ServerCredentials credentialsOf(Port port) {
+        return InternalNettyServerCredentials.create(new Negotiator(port, Optional.empty()));
+    }
+
+    /** @param insteadOfTls makes the handler between socket and gRPC for a connection without TLS */
+    public static ServerCredentials credentialsOf(Port port, Function<Channel, ChannelHandler> insteadOfTls) {
+        return InternalNettyServerCredentials.create(new Negotiator(port, Optional.of(insteadOfTls)));
     }
 
     @Override
@@ -51,8 +58,10 @@ final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator 
             @Override
             public void userEventTriggered(ChannelHandlerContext context, Object event) {
                 if (event instanceof ProtocolNegotiationEvent start) {
-                    port.arrive(context.channel(), attributes -> {
-                        if (insteadOfTls.isPresent() && attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null) {
+                    port.arrive(context.channel(), session -> {
+                        Attributes.Builder attributes = Attributes.newBuilder();
+                        session.ifPresent(tls -> attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls));
+                        if (insteadOfTls.isPresent() && session.isEmpty()) {
                             context.pipeline()
                                     .addBefore(
                                             context.name(),
@@ -61,7 +70,7 @@ final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator 
                         }
                         context.pipeline().replace(this, null, plain.newHandler(grpc));
                         context.fireUserEventTriggered(
-                                InternalProtocolNegotiationEvent.withAttributes(start, attributes));
+                                InternalProtocolNegotiationEvent.withAttributes(start, attributes.build()));
                     });
                 } else {
                     context.fireUserEventTriggered(event);

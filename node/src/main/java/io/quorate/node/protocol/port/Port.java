@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.port;
 
-import io.grpc.Attributes;
-import io.grpc.ServerCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
-import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ReflectiveChannelFactory;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.quorate.node.cluster.security.AuditEvent;
@@ -20,14 +17,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Admits the connections of one gRPC port, and counts them. Unfinished handshakes have a limit of their own, so they
+ * Admits the connections of one port, and counts them. Unfinished handshakes have a limit of their own, so they
  * never take the place of an open connection. Event loop only, unless noted.
  */
 public final class Port {
@@ -77,16 +73,6 @@ public final class Port {
         return new Port(true, tls, loop, worker, Math.min(MAX_PEER_CONNECTIONS, maxConnections));
     }
 
-    /** Puts this port in front of a gRPC server. Any thread. */
-    public ServerCredentials credentials() {
-        return Negotiator.credentialsOf(this, Optional.empty());
-    }
-
-    /** Like {@link #credentials()}. A connection without TLS gets the given handler between its socket and gRPC. */
-    public ServerCredentials credentials(Function<Channel, ChannelHandler> insteadOfTls) {
-        return Negotiator.credentialsOf(this, Optional.of(insteadOfTls));
-    }
-
     /**
      * Lets a channel of this process in without TLS and beyond the limit of connections. The port knows its sockets by
      * both of their addresses, which no other process can have. The channel gets no identity from this. Any thread.
@@ -127,8 +113,13 @@ public final class Port {
         return refusedConnections;
     }
 
-    void arrive(Channel connection, Consumer<Attributes> toGrpc) {
-        connection.pipeline().addFirst(new Arrival(this, connection, turns, toGrpc));
+    /**
+     * Takes a new connection through TLS and the limits. The protocol must close it if it stays silent.
+     *
+     * @param onAdmitted adds the protocol's handlers at the end of the pipeline; it gets the TLS session, if there is one
+     */
+    public void arrive(Channel connection, Consumer<Optional<SSLSession>> onAdmitted) {
+        connection.pipeline().addFirst(new Arrival(this, connection, turns, onAdmitted));
         arriving.add(connection.remoteAddress(), connection)
                 .ifPresent(loser -> refuse(loser, arriving.limit() + " unfinished handshakes"));
         connection.closeFuture().addListener(closed -> arriving.remove(connection));
@@ -205,7 +196,7 @@ public final class Port {
     private void refuse(Channel connection, String limit) {
         refusedConnections++;
         warn(name(), connection.remoteAddress(), "its address has the most of the " + limit + " that the port allows");
-        // From here the socket closes at once. gRPC would wait for the open calls.
+        // From here the socket closes at once. The protocol might wait for its open requests.
         connection.pipeline().firstContext().close();
     }
 
