@@ -56,6 +56,11 @@ public final class Caller {
          * refusal promises that no batch without a result was appended.
          */
         void end(Refusal refusal);
+
+        /** Whether the protocol has sent its last message, and waits only for the client to read it. */
+        default boolean hasEnded() {
+            return false;
+        }
     }
 
     /** A reason to refuse, with its entry for the audit log. */
@@ -322,7 +327,9 @@ public final class Caller {
     int checkAgain() {
         int checks = 1 + permits.size();
         try {
-            revokePermits().ifPresent(this::lose);
+            if (!listener.hasEnded()) {
+                revokePermits().ifPresent(this::lose);
+            }
         } catch (RuntimeException bug) {
             LOG.error("{} failed", opening.name(), bug);
             lose(Refusal.internalError());

@@ -153,6 +153,11 @@ final class GuardedCall<Q, P> extends SimpleForwardingServerCall<Q, P> implement
         detachService(Listener::onCancel);
     }
 
+    @Override
+    public boolean hasEnded() {
+        return closed;
+    }
+
     private void detachService(Consumer<Listener<Q>> lastEvent) {
         stopRequests();
         Listener<Q> detached = service;
