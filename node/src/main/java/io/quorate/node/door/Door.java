@@ -4,9 +4,11 @@ package io.quorate.node.door;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.door.access.Action;
 import io.quorate.node.door.access.Actions;
@@ -17,7 +19,13 @@ import io.quorate.node.door.login.Authenticator;
 import io.quorate.node.door.login.Credentials;
 import io.quorate.node.door.login.Origin;
 import io.quorate.node.door.quota.Quotas;
+import io.quorate.node.door.stream.AppendSession;
+import io.quorate.node.door.stream.OpenStreams;
+import io.quorate.node.door.stream.PartitionRead;
+import io.quorate.node.door.stream.Streams;
+import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.seam.EventLoop;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -38,6 +46,9 @@ public final class Door {
     private final Executor hashing;
     private final Consumer<byte[]> random;
     private final long maxInflightBytes;
+    private final Streams streams;
+    private final OpenStreams openStreams = new OpenStreams();
+    private final UnreadBudget unread;
 
     /** Null until the node runs. */
     private @Nullable Callers callers;
@@ -45,22 +56,28 @@ public final class Door {
     /**
      * @param node is asked for each request, and only after {@link #open}
      * @param hashing a worker for the hashes of passwords
+     * @param decoding a worker for the reads whose batches must be decoded; it runs one task at a time
      * @param random fills an array with bytes that nobody can guess
      * @param maxInflightBytes the node's limit of unanswered appends, which the users share
+     * @param maxUnreadBytes the node's limit of responses that clients have not read
      */
     public Door(
             String cluster,
             Supplier<NodeApi> node,
             EventLoop loop,
             Executor hashing,
+            Executor decoding,
             Consumer<byte[]> random,
-            long maxInflightBytes) {
+            long maxInflightBytes,
+            long maxUnreadBytes) {
         this.cluster = cluster;
         this.node = node;
         this.loop = loop;
         this.hashing = hashing;
         this.random = random;
         this.maxInflightBytes = maxInflightBytes;
+        this.streams = new Streams(node, loop, decoding);
+        this.unread = new UnreadBudget(maxUnreadBytes, loop);
     }
 
     /** Starts to decide. Until now every login was refused. */
@@ -102,6 +119,48 @@ public final class Door {
      */
     public <T> void enter(Caller caller, Action action, Grant.Work<T> work, Consumer<Result<T>> answer) {
         requireNonNull(callers).enter(caller, action, work, answer);
+    }
+
+    /**
+     * Opens a session that appends to one partition, for as long as the caller may write to its topic.
+     *
+     * @param generation the generation that the client expects; refused as FENCED if the partition has a newer one
+     */
+    public AppendSession openAppend(
+            Caller caller, TopicPartition partition, OptionalLong generation, AppendSession.Outlet outlet) {
+        return streams.openAppend(caller, partition, generation, outlet);
+    }
+
+    /**
+     * Opens a read of one partition, for as long as the caller may read its topic.
+     *
+     * @param account of {@link #unread}; the read reserves the memory for its responses there
+     */
+    public PartitionRead openRead(
+            Caller caller,
+            TopicPartition partition,
+            ReadSpec spec,
+            UnreadBudget.Account account,
+            PartitionRead.Outlet outlet) {
+        return streams.openRead(caller, partition, spec, account, outlet);
+    }
+
+    public OpenStreams openStreams() {
+        return openStreams;
+    }
+
+    public UnreadBudget unread() {
+        return unread;
+    }
+
+    /** The newest version of record batches that this node takes now. */
+    public int maxBatchVersion() {
+        return node.get().maxBatchVersion();
+    }
+
+    /** Returns the cluster's time in ms since 1970, for records that arrive without a timestamp. */
+    public long timeMillis() {
+        return node.get().timeMillis();
     }
 
     /** The refusal for a client that comes before the node runs. */

@@ -12,7 +12,6 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.cluster.security.FirstAdministrator;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.door.Door;
-import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.peer.GrpcTransport;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.ClusterGrpcService;
@@ -75,7 +74,6 @@ public final class QuorateServer implements AutoCloseable {
     private final AccessGuard access;
     private final LogGrpcService log;
     private final GroupGrpcService groups;
-    private final UnreadBudget unread;
     private final HealthReporter health;
     private final AtomicBoolean failed = new AtomicBoolean();
     private final AtomicBoolean stopping = new AtomicBoolean();
@@ -120,11 +118,17 @@ public final class QuorateServer implements AutoCloseable {
                 prng.split(),
                 () -> metrics.ifPresent(NodeMetrics::onDamagedFrame));
         this.door = new Door(
-                settings.clusterId(), this::api, loop, workers.login(), random::nextBytes, settings.maxInflightBytes());
+                settings.clusterId(),
+                this::api,
+                loop,
+                workers.login(),
+                workers.decode(),
+                random::nextBytes,
+                settings.maxInflightBytes(),
+                options.maxUnreadBytes());
         this.access = new AccessGuard(door, random::nextBytes, options.auth().trustedProxies());
-        this.log = new LogGrpcService(this::api, loop, workers.decode(), settings.maxTopicBatchBytes());
+        this.log = new LogGrpcService(door, loop, settings.maxTopicBatchBytes());
         this.groups = new GroupGrpcService(loop);
-        this.unread = new UnreadBudget(options.maxUnreadBytes(), loop);
         this.health = new HealthReporter(loop);
     }
 
@@ -248,7 +252,8 @@ public final class QuorateServer implements AutoCloseable {
                 new TopicGrpcService(),
                 new SecurityGrpcService(options.auth().maxTokenLifetime(), loop, workers.login(), random::nextBytes),
                 new ClusterGrpcService(ServerVersion.current()));
-        Listeners listeners = new Listeners(options, entrances, loop, transport, unread, clientGate, access, services);
+        Listeners listeners =
+                new Listeners(options, entrances, loop, transport, door.unread(), clientGate, access, services);
         clientServer = listeners.openForClients(health);
         peerServer = listeners.openForPeers(peerGate);
         settings = options.settingsWith(clientServer.getPort(), peerServer.getPort());
@@ -379,7 +384,7 @@ public final class QuorateServer implements AutoCloseable {
             clientGate.close();
             loop.execute(() -> {
                 health.close();
-                log.shutDown();
+                door.openStreams().shutDown();
                 groups.shutDown();
             });
             stopClients();

@@ -95,7 +95,7 @@ class SecurityServiceTest {
 
     /** The rights are not under test here, so any action will do. */
     private Grant grant() {
-        Door door = new Door("", Assertions::fail, new TimedLoop(), worker::add, bytes -> {}, 1);
+        Door door = new Door("", Assertions::fail, new TimedLoop(), worker::add, worker::add, bytes -> {}, 1, 1);
         door.open(node);
         List<Grant> granted = new ArrayList<>();
         door.login(

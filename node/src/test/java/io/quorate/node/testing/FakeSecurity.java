@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Assertions;
 /** A real {@link AccessState} without a registry. A change applies at once, unless the test delays it. */
 public final class FakeSecurity implements Security {
     public static final String CLUSTER = "test-cluster";
+    public static final int MAX_UNREAD_BYTES = 4 << 20;
 
     public final List<AuditEvent> audited = new ArrayList<>();
     public int featureLevel = Feature.HIGHEST_LEVEL;
@@ -42,13 +43,17 @@ public final class FakeSecurity implements Security {
 
     /** Returns an open door that decides on this state. */
     public Door door(Supplier<NodeApi> node) {
-        Door door = new Door(CLUSTER, node, loop, loop, new Random(1)::nextBytes, 64 << 20);
+        Door door = new Door(CLUSTER, node, loop, loop, loop, new Random(1)::nextBytes, 64 << 20, MAX_UNREAD_BYTES);
         door.open(this);
         return door;
     }
 
     public AccessGuard guard(Supplier<NodeApi> node) {
-        return new AccessGuard(door(node), new Random(2)::nextBytes, TrustedProxies.NONE);
+        return guard(door(node));
+    }
+
+    public static AccessGuard guard(Door door) {
+        return new AccessGuard(door, new Random(2)::nextBytes, TrustedProxies.NONE);
     }
 
     public void apply(AccessChange change) {

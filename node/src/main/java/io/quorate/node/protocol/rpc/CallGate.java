@@ -57,10 +57,6 @@ public final class CallGate implements ServerInterceptor {
                 Reason.SHUTTING_DOWN, "the node is shutting down; use another one", Map.of(), SHUTDOWN_RETRY_MILLIS);
     }
 
-    public static Refusal internalError() {
-        return Refusal.internalError();
-    }
-
     @Override
     public <Q, P> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
@@ -134,7 +130,7 @@ public final class CallGate implements ServerInterceptor {
             failed = true;
             if (!call.isCancelled()) {
                 try {
-                    refuse(call, internalError());
+                    refuse(call, Refusal.internalError());
                 } catch (IllegalStateException closedAlready) {
                     LOG.debug("the call was closed before it failed", closedAlready);
                 }

@@ -5,11 +5,8 @@ import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.raft.log.Payload;
-import io.quorate.wire.BatchHeader;
-import io.quorate.wire.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Converts between protobuf's byte strings and payloads without copying. That is safe because both are immutable. */
@@ -38,13 +35,6 @@ public final class PayloadBytes {
         return piece.array != null
                 ? Payload.wrap(piece.array, piece.offset, piece.size)
                 : Payload.wrap(bytes.toByteArray());
-    }
-
-    /** Reads the header of a batch without verifying it. Empty if the bytes are too few for a batch. */
-    public static Optional<BatchHeader> headerOf(Payload batch) {
-        return batch.size() < RecordBatch.MIN_BYTES
-                ? Optional.empty()
-                : Optional.of(BatchHeader.read(batch.array(), batch.arrayOffset()));
     }
 
     /** Captures the array of a byte string. Only {@code writeLazy} promises that the array will not change. */

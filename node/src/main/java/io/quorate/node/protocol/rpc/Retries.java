@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc;
 
+import io.quorate.node.door.stream.IncomingBatch;
 import io.quorate.v1.AppendRequest;
 
 /** Finds the requests that a client may be told to send again. That advice must never lead to a duplicate. */
@@ -13,7 +14,7 @@ public final class Retries {
             return true;
         }
         return append.getRecords().getProducerId() != 0
-                || PayloadBytes.headerOf(PayloadBytes.toPayload(append.getBatch()))
+                || IncomingBatch.headerOf(PayloadBytes.toPayload(append.getBatch()))
                         .filter(header -> header.producerId() != 0)
                         .isPresent();
     }

@@ -4,7 +4,8 @@ package io.quorate.node.protocol.rpc.log;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.Refusal;
-import io.quorate.node.protocol.rpc.CallGate;
+import io.quorate.node.door.stream.AppendSession;
+import io.quorate.node.door.stream.OpenStreams;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.v1.AppendSessionRequest;
@@ -19,10 +20,8 @@ import io.quorate.v1.AppendSessionResponse;
  * <p>The results of one turn leave in one response. While the client has not read the previous response, results
  * collect for the next one.
  */
-final class AppendSessionCall implements StreamObserver<AppendSessionRequest>, AppendSession.Outlet, OpenStreams.Call {
-    private final LogContext context;
+final class AppendSessionCall extends SessionOutlet implements StreamObserver<AppendSessionRequest>, OpenStreams.Call {
     private final ServerCallStreamObserver<AppendSessionResponse> client;
-    private final AppendSession session;
     private final Runnable flush = this::flush;
 
     private Runnable endSigns = () -> {};
@@ -30,9 +29,8 @@ final class AppendSessionCall implements StreamObserver<AppendSessionRequest>, A
     private boolean flushScheduled;
 
     AppendSessionCall(LogContext context, ServerCallStreamObserver<AppendSessionResponse> client) {
-        this.context = context;
+        super(context);
         this.client = client;
-        this.session = new AppendSession(context, this);
     }
 
     void start() {
@@ -40,7 +38,7 @@ final class AppendSessionCall implements StreamObserver<AppendSessionRequest>, A
         client.setOnCancelHandler(this::end);
         client.setOnCloseHandler(this::end);
         client.setOnReadyHandler(this::sendIfReady);
-        if (context.streams().admit(this, client)) {
+        if (context.admit(this, client)) {
             endSigns = context.signs().begin(this::sendSignOfLife);
             requestMessage();
         } else {
@@ -51,21 +49,21 @@ final class AppendSessionCall implements StreamObserver<AppendSessionRequest>, A
     @Override
     public void onNext(AppendSessionRequest request) {
         messageRequested = false;
-        if (session.isNew() && request.hasOpen()) {
-            session.open(request.getOpen());
-        } else if (session.isNew()) {
-            session.refuse(Requests.invalid("open", "the first message of a session must set it"));
+        if (isNew() && request.hasOpen()) {
+            open(request.getOpen());
+        } else if (isNew()) {
+            refuse(Requests.invalid("open", "the first message of a session must set it"));
         } else if (request.hasBatch()) {
-            session.append(request.getBatch());
+            append(request.getBatch());
         } else {
-            session.refuse(Requests.invalid("batch", "every message of a session but the first must set it"));
+            refuse(Requests.invalid("batch", "every message of a session but the first must set it"));
         }
         requestMessage();
     }
 
     @Override
     public void onCompleted() {
-        session.drain();
+        onHalfClosed();
     }
 
     @Override
@@ -74,12 +72,7 @@ final class AppendSessionCall implements StreamObserver<AppendSessionRequest>, A
     }
 
     @Override
-    public void shutDown() {
-        session.drainThenRefuse(CallGate.shuttingDown());
-    }
-
-    @Override
-    public void onAnswers() {
+    void onAnswers() {
         if (!flushScheduled) {
             flushScheduled = true;
             context.loop().execute(flush);
@@ -88,26 +81,26 @@ final class AppendSessionCall implements StreamObserver<AppendSessionRequest>, A
 
     @Override
     public void onFinished() {
-        session.takeAnswers().ifPresent(client::onNext);
+        takeAnswers().ifPresent(client::onNext);
         client.onCompleted();
         end();
     }
 
     @Override
     public void onRefused(Refusal refusal, boolean retryable) {
-        session.takeAnswers().ifPresent(client::onNext);
+        takeAnswers().ifPresent(client::onNext);
         client.onError(ErrorMapping.withRetryable(refusal, retryable));
         end();
     }
 
     private void sendSignOfLife() {
         if (client.isReady()) {
-            session.signOfLife(client::onNext);
+            signOfLife(client::onNext);
         }
     }
 
     private void requestMessage() {
-        if (!messageRequested && (session.isNew() || session.wantsBatch())) {
+        if (!messageRequested && (isNew() || wantsBatch())) {
             messageRequested = true;
             client.request(1);
         }
@@ -120,13 +113,13 @@ final class AppendSessionCall implements StreamObserver<AppendSessionRequest>, A
 
     private void sendIfReady() {
         if (client.isReady()) {
-            session.takeAnswers().ifPresent(client::onNext);
+            takeAnswers().ifPresent(client::onNext);
             requestMessage();
         }
     }
 
     private void end() {
-        session.cancel();
+        cancel();
         endSigns.run();
         context.streams().remove(this);
     }

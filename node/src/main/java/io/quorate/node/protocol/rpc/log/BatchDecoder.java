@@ -7,6 +7,8 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.door.stream.Decoder.Job;
+import io.quorate.node.door.stream.IncomingBatch;
 import io.quorate.node.protocol.rpc.PayloadBytes;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
@@ -21,7 +23,6 @@ import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
 import io.quorate.wire.RecordHeader;
 import io.quorate.wire.Version1Pieces;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -32,15 +33,6 @@ import org.jspecify.annotations.Nullable;
 final class BatchDecoder {
     /** Counted for each record and header, because their objects take more memory than their bytes on the wire. */
     private static final int OBJECT_BYTES = 64;
-
-    /**
-     * The work for one response.
-     *
-     * @param endOffset exclusive; exact for plain records only
-     * @param maxBytes limit of the response; the first record or stored batch is sent even if it is larger
-     * @param plain true for plain records, false for batches of version 1
-     */
-    record Job(List<LogEntry> entries, long fromOffset, long endOffset, int maxBytes, boolean plain) {}
 
     /**
      * A response that lacks only its marks.
@@ -56,7 +48,7 @@ final class BatchDecoder {
 
     /** Any thread may call this. */
     static boolean isVersion2(Payload batch) {
-        return PayloadBytes.headerOf(batch)
+        return IncomingBatch.headerOf(batch)
                 .filter(header -> header.version() == BatchHeader.VERSION_2)
                 .isPresent();
     }
@@ -70,14 +62,18 @@ final class BatchDecoder {
                 .setBatch(PayloadBytes.toByteString(entry.payload()));
     }
 
-    /** Returns at least one record. The records before a fault come first; the job after them is refused. */
-    Result<Decoded> decode(Job job) {
+    /**
+     * Returns at least one record. The records before a fault come first; the job after them is refused.
+     *
+     * @param plain true for plain records, which end exactly at the job's end; false for batches of version 1
+     */
+    Result<Decoded> decode(Job job, boolean plain) {
         Output output = new Output(job);
         for (LogEntry entry : job.entries()) {
             if (entry.nextOffset() <= output.nextOffset) {
                 continue;
             }
-            Optional<Refusal> fault = add(entry, output);
+            Optional<Refusal> fault = add(entry, plain, output);
             if (fault.isPresent() && output.isEmpty()) {
                 return new Result.Refused<>(fault.get());
             }
@@ -89,9 +85,9 @@ final class BatchDecoder {
         return new Result.Ok<>(new Decoded(output.response, output.sizeBytes, output.nextOffset));
     }
 
-    private Optional<Refusal> add(LogEntry entry, Output output) {
+    private Optional<Refusal> add(LogEntry entry, boolean plain, Output output) {
         try {
-            if (output.job.plain()) {
+            if (plain) {
                 addRecords(entry, output);
             } else if (isVersion2(entry.payload())) {
                 addRewritten(entry, output);

@@ -6,6 +6,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.door.quota.Tenant;
+import io.quorate.node.door.stream.OpenStreams;
+import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.CurrentCall;
@@ -98,7 +100,7 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
         client.setOnCancelHandler(this::end);
         client.setOnCloseHandler(this::end);
         client.setOnReadyHandler(this::onAllRead);
-        if (context.streams().admit(this, client)) {
+        if (context.admit(this, client)) {
             endSigns = context.signs().begin(this::sendSignOfLife);
             sendOutbox();
             requestMessage();

@@ -10,9 +10,11 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.door.Door;
+import io.quorate.node.door.access.Grant;
 import io.quorate.node.protocol.rpc.AliasingMarshaller;
 import io.quorate.node.protocol.rpc.Answers;
-import io.quorate.node.protocol.rpc.CallGate;
+import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.PayloadBytes;
 import io.quorate.node.protocol.rpc.Requests;
@@ -43,28 +45,15 @@ import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
 import io.quorate.v1.TrimRequest;
 import io.quorate.v1.TrimResponse;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
-/** Implements {@code quorate.v1.LogService} with a {@link NodeApi}. Event loop only. */
+/** Implements {@code quorate.v1.LogService} with the {@link Door}. Event loop only. */
 public final class LogGrpcService implements BindableService {
     private final LogContext context;
 
-    /**
-     * @param api is called only after a call has passed the {@link CallGate}, so the node is running
-     * @param decodeThread decodes batches for the readers that cannot; it must run one task at a time
-     * @param maxBatchBytes the largest batch that any topic may take
-     */
-    public LogGrpcService(Supplier<NodeApi> api, EventLoop loop, Executor decodeThread, int maxBatchBytes) {
-        this.context = new LogContext(
-                api,
-                loop,
-                new SignsOfLife(loop),
-                new OpenStreams(),
-                new WaitingAppends(),
-                new DecodeTurns(loop, decodeThread),
-                maxBatchBytes);
+    /** @param maxBatchBytes the largest batch that any topic may take */
+    public LogGrpcService(Door door, EventLoop loop, int maxBatchBytes) {
+        this.context = new LogContext(door, loop, new SignsOfLife(loop), new BatchDecoder(), maxBatchBytes);
     }
 
     @Override
@@ -108,16 +97,6 @@ public final class LogGrpcService implements BindableService {
                 .addItems(AppendLaneResponse.newBuilder().setLane(1))
                 .build()
                 .toByteString();
-    }
-
-    /** Ends all reads now. Each append session ends once its pending batches are answered. */
-    public void shutDown() {
-        context.streams().shutDown();
-    }
-
-    /** Whether no session and no read is open. */
-    public boolean isIdle() {
-        return context.streams().isEmpty();
     }
 
     private final class Handlers extends LogServiceGrpc.LogServiceImplBase {
@@ -229,8 +208,8 @@ public final class LogGrpcService implements BindableService {
         }
 
         private void whenKnown(TopicPartition partition, StreamObserver<?> client, Consumer<NodeApi> answer) {
-            NodeApi node = context.api();
-            Answers.whenKnown(node, partition, client, () -> answer.accept(node));
+            Grant grant = CurrentCall.grant();
+            Answers.whenKnown(grant.node(), partition, client, () -> answer.accept(grant.node()));
         }
     }
 }

@@ -3,7 +3,7 @@ package io.quorate.node.protocol.rpc.log;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.node.api.Refusal;
-import io.quorate.node.protocol.rpc.CallGate;
+import io.quorate.node.door.stream.AppendSession;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.v1.AppendLaneRequest;
@@ -38,8 +38,8 @@ final class MultiAppendCall
         for (AppendLaneRequest item : request.getItemsList()) {
             long number = item.getLane();
             switch (item.getActionCase()) {
-                case OPEN -> openLane(number, AppendLane::new).ifPresent(lane -> lane.session.open(item.getOpen()));
-                case BATCH -> lane(number).ifPresent(lane -> lane.session.append(item.getBatch()));
+                case OPEN -> openLane(number, AppendLane::new).ifPresent(lane -> lane.open(item.getOpen()));
+                case BATCH -> lane(number).ifPresent(lane -> lane.append(item.getBatch()));
                 case CANCEL -> cancelLane(number);
                 case ACTION_NOT_SET -> throw new InvalidRequestException("action", "set `open`, `batch` or `cancel`");
             }
@@ -50,7 +50,7 @@ final class MultiAppendCall
     MultiAppendResponse responseOf(List<AppendLaneResponse> items) {
         return MultiAppendResponse.newBuilder()
                 .addAllItems(items)
-                .setMaxBatchVersion(context.api().maxBatchVersion())
+                .setMaxBatchVersion(context.door().maxBatchVersion())
                 .build();
     }
 
@@ -66,17 +66,17 @@ final class MultiAppendCall
         lanes.forEach(AppendLane::sendAnswers);
     }
 
-    final class AppendLane implements LaneStream.Lane, AppendSession.Outlet {
+    final class AppendLane extends SessionOutlet implements LaneStream.Lane {
         private final long number;
-        private final AppendSession session = new AppendSession(context, this);
         private @Nullable Watermarks lastSent;
 
         private AppendLane(long number) {
+            super(MultiAppendCall.this.context);
             this.number = number;
         }
 
         @Override
-        public void onAnswers() {
+        void onAnswers() {
             answered.add(this);
             flushSoon();
         }
@@ -95,8 +95,8 @@ final class MultiAppendCall
 
         @Override
         public void beforeSignOfLife() {
-            session.refuseIfDeposed();
-            session.signOfLife(sign -> {
+            refuseIfDeposed();
+            signOfLife(sign -> {
                 if (!sign.getWatermarks().equals(lastSent)) {
                     lastSent = sign.getWatermarks();
                     respond(sign);
@@ -105,23 +105,13 @@ final class MultiAppendCall
         }
 
         @Override
-        public void onHalfClosed() {
-            session.drain();
-        }
-
-        @Override
-        public void shutDown() {
-            session.drainThenRefuse(CallGate.shuttingDown());
-        }
-
-        @Override
         public void cancel() {
-            session.cancel();
+            super.cancel();
             answered.remove(this);
         }
 
         private void sendAnswers() {
-            session.takeAnswers().ifPresent(this::respond);
+            takeAnswers().ifPresent(this::respond);
         }
 
         private void respond(AppendSessionResponse response) {

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.log;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.UnreadBudget;
-import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.v1.LaneEnd;
@@ -71,14 +73,13 @@ final class MultiReadCall
         while (!waiting.isEmpty() && isAllRead()) {
             ReadLane next = waiting.iterator().next();
             waiting.remove(next);
-            next.read.resume();
+            next.resume();
         }
     }
 
-    final class ReadLane implements LaneStream.Lane, PartitionRead.Outlet {
+    final class ReadLane extends ReadOutlet implements LaneStream.Lane {
         private final long number;
         private final UnreadBudget.Account account = unread.openLane(this::onRefused);
-        private final PartitionRead read = new PartitionRead(context, this, account);
 
         /** Negative after a batch that was larger than the credit. */
         private long creditBytes;
@@ -86,12 +87,13 @@ final class MultiReadCall
         private int doubtfulSigns;
 
         private ReadLane(long number) {
+            super(MultiReadCall.this.context);
             this.number = number;
         }
 
         private void open(ReadLaneRequest item) {
             addCredit(item.getCreditBytes());
-            read.start(item.getOpen());
+            open(item.getOpen(), account);
         }
 
         private void addCredit(long unsignedBytes) {
@@ -99,14 +101,14 @@ final class MultiReadCall
             long bytes = unsignedBytes < 0 ? UNLIMITED_BYTES : Math.min(unsignedBytes, UNLIMITED_BYTES);
             creditBytes = Math.min(creditBytes + bytes, UNLIMITED_BYTES);
             if (hadNone) {
-                read.resume();
+                resume();
             }
         }
 
         @Override
-        public void onBegun() {
+        public void onBegun(long startOffset) {
             // The client may give credit only after it has seen how far the lane lags.
-            context.loop().execute(read::sendFirstMarks);
+            context.loop().execute(() -> requireNonNull(read).sendFirstMarks());
         }
 
         @Override
@@ -124,7 +126,7 @@ final class MultiReadCall
         }
 
         @Override
-        public void respond(ReadResponse response, long costBytes) {
+        void respond(ReadResponse response, long costBytes) {
             creditBytes -= costBytes;
             doubtfulSigns = 0;
             send(ReadLaneResponse.newBuilder()
@@ -145,6 +147,9 @@ final class MultiReadCall
 
         @Override
         public void beforeSignOfLife() {
+            if (read == null) {
+                return;
+            }
             Optional<Marks> marks = read.currentMarks();
             marks.ifPresent(read::sendMarksIfChanged);
             doubtfulSigns = marks.isPresent() || creditBytes <= 0 ? 0 : doubtfulSigns + 1;
@@ -162,13 +167,8 @@ final class MultiReadCall
         }
 
         @Override
-        public void shutDown() {
-            read.onRefused(CallGate.shuttingDown());
-        }
-
-        @Override
         public void cancel() {
-            read.cancel();
+            super.cancel();
             account.close();
             waiting.remove(this);
         }

@@ -40,7 +40,7 @@ final class PlainBatch {
     static Payload encode(PlainRecords records, ByteString unparsed, LogContext context)
             throws InvalidRequestException {
         return new PlainBatch(records, unparsed, context.maxBatchBytes())
-                .encodeAt(context.api().timeMillis());
+                .encodeAt(context.door().timeMillis());
     }
 
     /** @param nowMillis the timestamp of records that have none */

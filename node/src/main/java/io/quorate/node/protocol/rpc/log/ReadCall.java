@@ -3,7 +3,8 @@ package io.quorate.node.protocol.rpc.log;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.node.api.Refusal;
-import io.quorate.node.protocol.rpc.CallGate;
+import io.quorate.node.door.stream.OpenStreams;
+import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.UnreadAnswers;
 import io.quorate.v1.ReadRequest;
@@ -13,31 +14,28 @@ import io.quorate.v1.ReadResponse;
  * Carries one {@link PartitionRead} on a stream of its own. The client gets more only after it has read everything.
  * Event loop only.
  */
-final class ReadCall implements PartitionRead.Outlet, OpenStreams.Call {
-    private final LogContext context;
+final class ReadCall extends ReadOutlet implements OpenStreams.Call {
     private final ServerCallStreamObserver<ReadResponse> client;
-    private final PartitionRead read;
     private Runnable endSigns = () -> {};
 
     ReadCall(LogContext context, ServerCallStreamObserver<ReadResponse> client) {
-        this.context = context;
+        super(context);
         this.client = client;
-        this.read = new PartitionRead(context, this, UnreadAnswers.account());
     }
 
     void start(ReadRequest request) {
-        client.setOnReadyHandler(read::resume);
+        client.setOnReadyHandler(this::resume);
         client.setOnCancelHandler(this::end);
         client.setOnCloseHandler(this::end);
-        if (context.streams().admit(this, client)) {
+        if (context.admit(this, client)) {
             boolean follows = request.getFollow();
             endSigns = context.signs().begin(() -> sendSignOfLife(follows));
-            read.start(request);
+            open(request, UnreadAnswers.account());
         }
     }
 
     private void sendSignOfLife(boolean follows) {
-        if ((follows || read.waitsForQuota()) && client.isReady()) {
+        if (read != null && (follows || read.waitsForQuota()) && client.isReady()) {
             read.currentMarks().ifPresent(read::sendMarks);
         }
     }
@@ -48,7 +46,7 @@ final class ReadCall implements PartitionRead.Outlet, OpenStreams.Call {
     }
 
     @Override
-    public void respond(ReadResponse response, long costBytes) {
+    void respond(ReadResponse response, long costBytes) {
         client.onNext(response);
     }
 
@@ -64,13 +62,8 @@ final class ReadCall implements PartitionRead.Outlet, OpenStreams.Call {
         end();
     }
 
-    @Override
-    public void shutDown() {
-        read.onRefused(CallGate.shuttingDown());
-    }
-
     private void end() {
-        read.cancel();
+        cancel();
         endSigns.run();
         context.streams().remove(this);
     }

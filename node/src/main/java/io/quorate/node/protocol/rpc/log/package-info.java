@@ -2,9 +2,10 @@
 /**
  * How do appends and reads travel over gRPC?
  *
- * <p>Read {@link io.quorate.node.protocol.rpc.log.LogGrpcService} first. {@code AppendSession} and
- * {@code PartitionRead} do the work for one partition. Each runs on a stream of its own ({@code AppendSessionCall},
- * {@code ReadCall}), or as one lane of a {@code LaneStream} ({@code MultiAppendCall}, {@code MultiReadCall}).
+ * <p>Read {@link io.quorate.node.protocol.rpc.log.LogGrpcService} first. The door's sessions and reads do the work;
+ * {@code SessionOutlet} and {@code ReadOutlet} translate their messages. Each runs on a stream of its own
+ * ({@code AppendSessionCall}, {@code ReadCall}), or as one lane of a {@code LaneStream} ({@code MultiAppendCall},
+ * {@code MultiReadCall}).
  *
  * <p>Encoded batches pass through untouched. {@code PlainBatch} encodes plain records, and {@code BatchDecoder} decodes
  * batches for the readers that cannot.

@@ -61,7 +61,7 @@ final class PasswordHashing {
             return new Result.Ok<>(Scram.derive(password, random));
         } catch (RuntimeException bug) {
             LOG.error("a password could not be hashed", bug);
-            return new Result.Refused<>(CallGate.internalError());
+            return new Result.Refused<>(Refusal.internalError());
         }
     }
 }

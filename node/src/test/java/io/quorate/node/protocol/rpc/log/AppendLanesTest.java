@@ -11,6 +11,7 @@ import io.grpc.Status;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.door.quota.Tenant;
+import io.quorate.node.door.stream.OpenStreams;
 import io.quorate.v1.AppendLaneRequest;
 import io.quorate.v1.AppendLaneResponse;
 import io.quorate.v1.AppendResult;
@@ -47,7 +48,7 @@ class AppendLanesTest {
     @AfterEach
     void leavesNothingBehind() {
         stream.cancel();
-        assertTrue(port.service.isIdle());
+        assertTrue(port.streams.isEmpty());
         assertEquals(0, port.unread.usedBytes());
     }
 
@@ -225,7 +226,7 @@ class AppendLanesTest {
     void ends(boolean nodeStops, Status.Code code) {
         send(open(1), batch(1, 1, 1));
         if (nodeStops) {
-            port.service.shutDown();
+            port.streams.shutDown();
         }
         stream.halfClose();
         assertNull(stream.status);
@@ -276,10 +277,10 @@ class AppendLanesTest {
         send(open(1));
         port.hasBug = true;
 
-        send(open(2));
+        send(plain(1, 0));
 
         assertEquals(Status.Code.INTERNAL, stream.status.getCode());
-        assertTrue(port.service.isIdle());
+        assertTrue(port.streams.isEmpty());
     }
 
     @Test

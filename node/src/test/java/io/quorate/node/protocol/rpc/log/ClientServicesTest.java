@@ -30,7 +30,10 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.door.Door;
 import io.quorate.node.door.quota.Quotas;
+import io.quorate.node.door.stream.AppendSession;
+import io.quorate.node.door.stream.OpenStreams;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.ClusterGrpcService;
@@ -111,13 +114,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(60)
 class ClientServicesTest {
     private static final int MAX_BATCH_BYTES = 2 << 20;
-    private static final int MAX_UNREAD_BYTES = 4 << 20;
+    private static final int MAX_UNREAD_BYTES = FakeSecurity.MAX_UNREAD_BYTES;
 
     private final AtomicReference<Throwable> fatal = new AtomicReference<>();
     private final FakeNodeApi node = new FakeNodeApi();
     private final CallGate gate = new CallGate(fatal::set);
     private NettyEventLoop loop;
-    private LogGrpcService log;
+    private OpenStreams streams;
     private UnreadBudget unread;
     private Server server;
     private ManagedChannel channel;
@@ -125,9 +128,11 @@ class ClientServicesTest {
     @BeforeEach
     void start() throws IOException {
         loop = new NettyEventLoop("test-loop", fatal::set);
-        log = new LogGrpcService(() -> node, new FastTimers(loop), Runnable::run, MAX_BATCH_BYTES);
-        unread = new UnreadBudget(MAX_UNREAD_BYTES, loop);
-        AccessGuard guard = new FakeSecurity(loop).guard(() -> node);
+        Door door = new FakeSecurity(loop).door(() -> node);
+        LogGrpcService log = new LogGrpcService(door, new FastTimers(loop), MAX_BATCH_BYTES);
+        streams = door.openStreams();
+        unread = door.unread();
+        AccessGuard guard = FakeSecurity.guard(door);
         server = GrpcServers.forClients(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         InsecureServerCredentials.create(),
@@ -531,7 +536,7 @@ class ClientServicesTest {
             sendOpen();
             send(1, 1);
             awaitAppend(0);
-            loop.execute(log::shutDown);
+            loop.execute(streams::shutDown);
             commit(0, 3);
 
             assertEquals(Status.Code.UNAVAILABLE, answers.awaitError().getCode());
@@ -892,11 +897,11 @@ class ClientServicesTest {
         @DisplayName("ends a read as SHUTTING_DOWN when the node stops")
         void shutDown() {
             read(ReadRequest.newBuilder().setFollow(true).build());
-            loop.execute(log::shutDown);
+            loop.execute(streams::shutDown);
 
             assertEquals(Status.Code.UNAVAILABLE, answers.awaitError().getCode());
             assertEquals(1, node.reads.get(0).cancelled().get());
-            assertTrue(log.isIdle());
+            assertTrue(streams.isEmpty());
         }
     }
 

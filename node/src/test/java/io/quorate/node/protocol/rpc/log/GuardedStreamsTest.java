@@ -131,7 +131,7 @@ class GuardedStreamsTest {
 
         assertEquals(List.of("1 result"), outcomes(stream));
         assertEquals(Status.Code.UNAUTHENTICATED, stream.status.getCode());
-        assertTrue(port.service.isIdle());
+        assertTrue(port.streams.isEmpty());
     }
 
     @Test
@@ -159,7 +159,7 @@ class GuardedStreamsTest {
         port.loop.pass(Duration.ofSeconds(2));
 
         assertEquals(Status.Code.UNAVAILABLE, stream.status.getCode());
-        assertTrue(port.service.isIdle());
+        assertTrue(port.streams.isEmpty());
     }
 
     @Test

@@ -41,7 +41,7 @@ class ReadLanesTest {
     @AfterEach
     void leavesNothingBehind() {
         stream.cancel();
-        assertTrue(port.service.isIdle());
+        assertTrue(port.streams.isEmpty());
         assertEquals(0, port.unread.usedBytes());
     }
 
@@ -203,7 +203,7 @@ class ReadLanesTest {
     void shutDown() {
         send(open(1, MIB));
 
-        port.service.shutDown();
+        port.streams.shutDown();
 
         assertEquals("SHUTTING_DOWN", refusalOf(1).getReason());
         assertEquals(Status.Code.UNAVAILABLE, stream.status.getCode());

@@ -9,6 +9,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptors;
 import io.grpc.Status;
+import io.quorate.node.door.Door;
+import io.quorate.node.door.stream.OpenStreams;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.UnreadAnswers;
@@ -27,11 +29,13 @@ final class VirtualStream<Q, P> extends ServerCall<Q, P> {
     static final class Port {
         final TimedLoop loop = new TimedLoop();
         final FakeNodeApi node = new FakeNodeApi();
-        final UnreadBudget unread = new UnreadBudget(4 << 20, loop);
-        final LogGrpcService service = new LogGrpcService(this::api, loop, loop, 1 << 20);
         final CallGate gate = new CallGate(Assertions::fail);
         final FakeSecurity security = new FakeSecurity(loop);
-        final AccessGuard guard = security.guard(this::api);
+        private final Door door = security.door(this::api);
+        final UnreadBudget unread = door.unread();
+        final OpenStreams streams = door.openStreams();
+        final LogGrpcService service = new LogGrpcService(door, loop, 1 << 20);
+        final AccessGuard guard = FakeSecurity.guard(door);
         boolean hasBug;
 
         Port() {

@@ -1,30 +1,31 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.protocol.rpc.log;
+package io.quorate.node.door.stream;
 
-import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.door.quota.Quotas;
 import io.quorate.node.door.quota.Tenant;
 import io.quorate.node.door.quota.UserShares;
-import io.quorate.node.protocol.rpc.ErrorMapping;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Counts and limits the streams and lanes that are open on a node. Event loop only. */
-final class OpenStreams {
+/**
+ * Counts and limits the streams and lanes that are open on a node. A protocol enters each of them here before it opens a
+ * session or read on it. Event loop only.
+ */
+public final class OpenStreams {
     /** Room for 32 clients that each write and read 1,000 partitions on this node. */
-    static final int MAX_LANES = 65_536;
+    public static final int MAX_LANES = 65_536;
 
     /** A sign of life visits all lanes of its stream in one task, which must stay short. */
-    static final int MAX_LANES_PER_STREAM = 16_384;
+    public static final int MAX_LANES_PER_STREAM = 16_384;
 
     private static final long RETRY_MILLIS = 1_000;
 
     /** A stream that the node ends when it stops. */
-    interface Call {
+    public interface Call {
         void shutDown();
     }
 
@@ -32,23 +33,21 @@ final class OpenStreams {
     private final UserShares laneShares = new UserShares(MAX_LANES, "open lanes", RETRY_MILLIS);
     private int lanes;
 
-    /** Counts the call, or refuses it and returns false. */
-    boolean admit(Call call, StreamObserver<?> client) {
+    /** Counts the call, or returns the refusal. */
+    public Optional<Refusal> admit(Call call) {
         if (calls.size() >= Quotas.MAX_OPEN_STREAMS) {
-            client.onError(
-                    ErrorMapping.toStatus(atLimit("the node has " + calls.size() + " append sessions and reads")));
-            return false;
+            return Optional.of(atLimit("the node has " + calls.size() + " append sessions and reads"));
         }
         calls.add(call);
-        return true;
+        return Optional.empty();
     }
 
-    void remove(Call call) {
+    public void remove(Call call) {
         calls.remove(call);
     }
 
     /** Counts one more lane, or returns the refusal. */
-    Optional<Refusal> admitLane(Tenant tenant, int lanesOfStream) {
+    public Optional<Refusal> admitLane(Tenant tenant, int lanesOfStream) {
         if (lanesOfStream >= MAX_LANES_PER_STREAM) {
             return Optional.of(atLimit("this stream has " + lanesOfStream + " lanes"));
         }
@@ -62,16 +61,17 @@ final class OpenStreams {
         return refusal;
     }
 
-    void removeLane(Tenant tenant) {
+    public void removeLane(Tenant tenant) {
         laneShares.giveBack(tenant, 1);
         lanes--;
     }
 
-    void shutDown() {
+    /** Ends all reads now. Each append session ends once its pending batches are answered. */
+    public void shutDown() {
         List.copyOf(calls).forEach(Call::shutDown);
     }
 
-    boolean isEmpty() {
+    public boolean isEmpty() {
         return calls.isEmpty() && lanes == 0;
     }
 

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.protocol.rpc.log;
+package io.quorate.node.door.stream;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
-import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.seam.EventLoop;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -23,16 +22,17 @@ final class DecodeTurns {
 
     /** A read that needs decoding. A job that is under way is answered even if the read has ended. */
     interface Reader {
-        BatchDecoder.Job nextJob();
+        Decoder decoder();
 
-        void onDecoded(BatchDecoder.Decoded decoded);
+        Decoder.Job nextJob();
+
+        void onDecoded(Decoder.Decoded decoded);
 
         void onRefused(Refusal refusal);
     }
 
     private final EventLoop loop;
     private final Executor thread;
-    private final BatchDecoder decoder = new BatchDecoder();
     private final Set<Reader> waiting = new LinkedHashSet<>();
     private final Set<Reader> underWay = new LinkedHashSet<>();
 
@@ -59,31 +59,32 @@ final class DecodeTurns {
             Reader reader = waiting.iterator().next();
             waiting.remove(reader);
             underWay.add(reader);
-            BatchDecoder.Job job = reader.nextJob();
+            Decoder decoder = reader.decoder();
+            Decoder.Job job = reader.nextJob();
             thread.execute(() -> {
-                Result<BatchDecoder.Decoded> result = decode(job);
+                Result<Decoder.Decoded> result = decode(decoder, job);
                 loop.execute(() -> deliver(reader, result));
             });
         }
     }
 
     /** Runs on the decode thread. The bytes are a client's, so a failure ends one read and not the node. */
-    private Result<BatchDecoder.Decoded> decode(BatchDecoder.Job job) {
+    private static Result<Decoder.Decoded> decode(Decoder decoder, Decoder.Job job) {
         try {
             return decoder.decode(job);
         } catch (RuntimeException failure) {
             LOG.error("cannot decode the batch at offset {}", job.fromOffset(), failure);
-            return new Result.Refused<>(CallGate.internalError());
+            return new Result.Refused<>(Refusal.internalError());
         }
     }
 
-    private void deliver(Reader reader, Result<BatchDecoder.Decoded> result) {
+    private void deliver(Reader reader, Result<Decoder.Decoded> result) {
         underWay.remove(reader);
         try {
             result.ifOkOrElse(reader::onDecoded, reader::onRefused);
         } catch (RuntimeException bug) {
             LOG.error("a read failed", bug);
-            reader.onRefused(CallGate.internalError());
+            reader.onRefused(Refusal.internalError());
         }
         startJobs();
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.protocol.rpc.log;
+package io.quorate.node.door.stream;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;

@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.stream;
+
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.node.api.AppendListener;
+import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.door.access.Caller;
+import io.quorate.node.door.access.Permit;
+import io.quorate.node.door.quota.Tenant;
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchHeader;
+import java.util.ArrayDeque;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Appends one caller's batches to one partition, and answers them in order. The first refusal ends the session. Event
+ * loop only.
+ *
+ * <pre>
+ *     OPENING --right granted, topic known--> OPEN --drained and all answered--> ENDED
+ *     any --refusal, cancellation--> ENDED
+ * </pre>
+ */
+public final class AppendSession {
+    public static final long MAX_UNANSWERED_BYTES = 8 << 20;
+    public static final int MAX_UNANSWERED_BATCHES = 256;
+
+    private static final long RETRY_MILLIS = 20;
+
+    /** The protocol's end of a session. It sends the remaining results before it reports the end. */
+    public interface Outlet {
+        void onOpened(Opened opened);
+
+        /** The result counts against the session's limit until {@link AppendSession#onResultsSent}. */
+        void onCommitted(Committed batch);
+
+        void onFinished();
+
+        /** @param retryable whether it is safe and useful to send all batches without a result again */
+        void onRefused(Refusal refusal, boolean retryable);
+    }
+
+    /** @param nextOffset a lower bound for the offsets of this session's batches */
+    public record Opened(long generation, long nextOffset, int maxBatchVersion) {}
+
+    /** The result of a batch; see {@link AppendListener#onCommitted}. */
+    public record Committed(long requestId, long baseOffset, long nextOffset, long generation, boolean duplicate) {}
+
+    private enum State {
+        OPENING,
+        OPEN,
+        ENDED
+    }
+
+    private record Early(long requestId, IncomingBatch batch) {}
+
+    private final Streams streams;
+    private final Tenant tenant;
+    private final Permit permit;
+    private final TopicPartition partition;
+    private final Outlet outlet;
+
+    /** Batches that arrived while the session was opening. */
+    private final ArrayDeque<Early> early = new ArrayDeque<>(0);
+
+    private State state = State.OPENING;
+
+    /** Null until the session is open. */
+    private @Nullable AppendTarget target;
+
+    /** Whether the session serves {@link #appendOnly}. */
+    private boolean single;
+
+    /** True once the session takes no more batches. */
+    private boolean draining;
+
+    /** Ends a draining session after its last answer; null if it ends well. */
+    private @Nullable Refusal finalRefusal;
+
+    /** Accepted batches without a result. Invariant: unrepeatableBatches <= unansweredBatches. */
+    private int unansweredBatches;
+
+    private long unansweredBytes;
+
+    /** Unanswered batches without a producer id that the partition has got. A retry could append them twice. */
+    private int unrepeatableBatches;
+
+    /** Results that the outlet has got and still holds. */
+    private int unsentResults;
+
+    AppendSession(Streams streams, Caller caller, TopicPartition partition, Outlet outlet) {
+        this.streams = streams;
+        this.tenant = caller.tenant();
+        this.permit = new Permit(caller, this::drainThenRefuse, () -> unansweredBatches + unsentResults > 0);
+        this.partition = partition;
+        this.outlet = outlet;
+    }
+
+    void open(OptionalLong generation) {
+        streams.whenAllowed(permit, Operation.WRITE, partition, this::refuse, () -> {
+            if (state == State.OPENING) {
+                streams.api().openAppend(partition, generation).ifOkOrElse(this::onOpened, this::refuse);
+            }
+        });
+    }
+
+    private void onOpened(AppendTarget opened) {
+        target = opened;
+        state = State.OPEN;
+        outlet.onOpened(new Opened(
+                opened.generation(), opened.nextOffset(), streams.api().maxBatchVersion()));
+        while (!early.isEmpty()) {
+            Early next = early.remove();
+            streams.waiting.remove(next.batch());
+            handOver(next.requestId(), next.batch());
+        }
+        finishIfDrained();
+    }
+
+    /** Whether the session could hand another batch to its partition now. */
+    public boolean wantsBatch() {
+        return state == State.OPEN && !draining && hasRoom();
+    }
+
+    /** Whether the session ignores further batches. */
+    public boolean isEnding() {
+        return draining || state == State.ENDED;
+    }
+
+    private boolean hasRoom() {
+        return unansweredBytes < MAX_UNANSWERED_BYTES && unansweredBatches + unsentResults < MAX_UNANSWERED_BATCHES;
+    }
+
+    /**
+     * Takes a batch, even while the session is opening. A batch beyond a limit or far beyond the quota ends the session.
+     * A protocol avoids that by waiting for {@link #wantsBatch} and for the caller's pace.
+     *
+     * @param requestId names the batch in its result or refusal
+     */
+    public void append(long requestId, IncomingBatch batch) {
+        if (isEnding()) {
+            return;
+        }
+        Optional<Refusal> refusal = admit(batch);
+        if (refusal.isPresent()) {
+            refuseBatch(requestId, refusal.get());
+            return;
+        }
+        unansweredBatches++;
+        unansweredBytes += batch.payload().size();
+        if (state == State.OPENING) {
+            streams.waiting.add(batch);
+            early.add(new Early(requestId, batch));
+        } else {
+            handOver(requestId, batch);
+        }
+    }
+
+    /**
+     * Takes the only batch of a request, and drains. The request has been counted already. Its bytes are charged only if
+     * this node leads the partition, because another node may get them next.
+     */
+    public void appendOnly(IncomingBatch batch) {
+        single = true;
+        append(0, batch);
+        drain();
+    }
+
+    private Optional<Refusal> admit(IncomingBatch batch) {
+        if (!hasRoom()) {
+            return Optional.of(tooManyUnanswered());
+        }
+        if (state == State.OPENING && !streams.waiting.admits(batch)) {
+            return Optional.of(WaitingAppends.refusal());
+        }
+        return single ? Optional.empty() : tenant.admitBatch(batch.payload().size());
+    }
+
+    private Refusal tooManyUnanswered() {
+        return Refusal.of(
+                        Reason.OVERLOADED,
+                        "this session has " + (unansweredBatches + unsentResults) + " batches and "
+                                + unansweredBytes + " bytes without a result; the limits are " + MAX_UNANSWERED_BATCHES
+                                + " and " + MAX_UNANSWERED_BYTES + ", so wait for results")
+                .retryAfter(RETRY_MILLIS);
+    }
+
+    private void handOver(long requestId, IncomingBatch batch) {
+        Optional<Refusal> overQuota =
+                single ? tenant.admitAppend(batch.payload().size()) : Optional.empty();
+        if (overQuota.isPresent()) {
+            refuse(overQuota.get());
+            return;
+        }
+        Pending pending = new Pending(requestId, batch.payload());
+        unrepeatableBatches += pending.idempotent ? 0 : 1;
+        requireNonNull(target).append(batch.payload(), batch.triedSince(), batch.expectedNextOffset(), pending);
+    }
+
+    /** The outlet has passed on all results that it has got. */
+    public void onResultsSent() {
+        unsentResults = 0;
+    }
+
+    /** Passes on the marks of the partition, if this node still leads it. */
+    public void withMarks(Consumer<Marks> then) {
+        if (state == State.OPEN && requireNonNull(target).isLed()) {
+            streams.withLocalMarks(partition, then);
+        }
+    }
+
+    /** Ends an idle session whose generation is over. A busy one learns that from the answers to its batches. */
+    public void refuseIfDeposed() {
+        if (state == State.OPEN
+                && unansweredBatches == 0
+                && !requireNonNull(target).isLed()) {
+            Refusal newGeneration = Refusal.of(
+                            Reason.NO_LEADER, partition + " has a new generation; open a new session")
+                    .retryAfter(0);
+            streams.api()
+                    .openAppend(partition, OptionalLong.empty())
+                    .ifOkOrElse(leadsAgain -> refuse(newGeneration), this::refuse);
+        }
+    }
+
+    /** Refuses a batch after the results of the earlier ones, so that the refusal is about the first without one. */
+    public void refuseBatch(long requestId, Refusal refusal) {
+        drainThenRefuse(about(requestId, refusal));
+    }
+
+    private Refusal about(long requestId, Refusal refusal) {
+        return single ? refusal : refusal.with("request_id", requestId);
+    }
+
+    /** Takes no more batches, and ends after the last answer. */
+    public void drain() {
+        draining = true;
+        finishIfDrained();
+    }
+
+    /** As {@link #drain}, but ends with a refusal. */
+    public void drainThenRefuse(Refusal refusal) {
+        if (finalRefusal == null) {
+            finalRefusal = refusal;
+        }
+        drain();
+    }
+
+    private void finishIfDrained() {
+        if (!draining || unansweredBatches > 0 || state == State.ENDED) {
+            return;
+        }
+        if (finalRefusal != null) {
+            refuse(finalRefusal);
+        } else if (state != State.OPENING) {
+            cancel();
+            outlet.onFinished();
+        }
+    }
+
+    /** Ends the session at once. */
+    public void refuse(Refusal refusal) {
+        end(refusal, refusal.retryMayHelp(true));
+    }
+
+    private void end(Refusal refusal, boolean retryMayHelp) {
+        if (state != State.ENDED) {
+            cancel();
+            outlet.onRefused(refusal, retryMayHelp && unrepeatableBatches == 0);
+        }
+    }
+
+    /** Ends the session without telling the outlet. */
+    public void cancel() {
+        state = State.ENDED;
+        permit.release();
+        for (Early dropped : early) {
+            streams.waiting.remove(dropped.batch());
+            tenant.onAnswered(single ? 0 : dropped.batch().payload().size());
+        }
+        early.clear();
+    }
+
+    /** A batch that the partition has got. It does not keep the bytes alive. */
+    private final class Pending implements AppendListener {
+        private final long requestId;
+        private final int sizeBytes;
+        private final int recordCount;
+
+        /** Whether the batch has a producer id. */
+        private final boolean idempotent;
+
+        private Pending(long requestId, Payload batch) {
+            Optional<BatchHeader> header = IncomingBatch.headerOf(batch);
+            this.requestId = requestId;
+            this.sizeBytes = batch.size();
+            this.recordCount = header.isPresent() ? header.get().recordCount() : 0;
+            this.idempotent = header.isPresent() && header.get().producerId() != 0;
+        }
+
+        @Override
+        public void onCommitted(long baseOffset, long generation, boolean duplicate) {
+            onAnswered();
+            if (state != State.ENDED) {
+                unsentResults++;
+                outlet.onCommitted(
+                        new Committed(requestId, baseOffset, baseOffset + recordCount, generation, duplicate));
+                finishIfDrained();
+            }
+        }
+
+        @Override
+        public void onRefused(Refusal refusal) {
+            onAnswered();
+            end(about(requestId, refusal), refusal.retryMayHelp(idempotent));
+        }
+
+        private void onAnswered() {
+            tenant.onAnswered(sizeBytes);
+            unansweredBatches--;
+            unansweredBytes -= sizeBytes;
+            unrepeatableBatches -= idempotent ? 0 : 1;
+        }
+    }
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.stream;
+
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.Result;
+import io.quorate.raft.log.LogEntry;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Makes one response of stored batches that a client cannot take as they are. It runs on the decode thread. */
+public interface Decoder {
+    /**
+     * The work for one response.
+     *
+     * @param endOffset exclusive
+     * @param maxBytes limit of the response; the first record or batch is sent even if it is larger
+     */
+    record Job(List<LogEntry> entries, long fromOffset, long endOffset, int maxBytes) {}
+
+    /**
+     * A response that lacks only its marks.
+     *
+     * @param sizeBytes size of its records or batches
+     * @param send runs on the event loop, unless the read has ended or there is no memory for the response
+     */
+    record Decoded(long sizeBytes, long nextOffset, Consumer<Marks> send) {}
+
+    /** Returns at least one record. A refusal ends the read. */
+    Result<Decoded> decode(Job job);
+}

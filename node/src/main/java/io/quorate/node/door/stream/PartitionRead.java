@@ -1,0 +1,311 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.stream;
+
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.ReadSession;
+import io.quorate.node.api.ReadSink;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.door.access.Caller;
+import io.quorate.node.door.access.Permit;
+import io.quorate.node.door.quota.Tenant;
+import io.quorate.raft.log.LogEntry;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes on the entries of one read, as fast as the client takes them and its quota allows. {@link UnreadBudget} limits
+ * the memory of all reads together. Event loop only.
+ *
+ * <p>Batches that the client can decode are sent as they are. Otherwise the read keeps the chunk of entries, and the
+ * decode thread makes one response of it at a time. A paused read thus holds stored bytes only, never decompressed ones.
+ */
+public final class PartitionRead {
+    public static final int MAX_RESPONSE_BYTES = 1 << 20;
+
+    /** The least memory that a read holds for its next decoded response. */
+    private static final int MIN_DECODED_BYTES = 16 << 10;
+
+    /** The protocol's end of a read. It charges the responses that it sends to the read's account. */
+    public interface Outlet {
+        /** The read has found its range. */
+        default void onBegun(long startOffset) {}
+
+        /** Whether the client takes records now. After false, the outlet calls {@link PartitionRead#resume}. */
+        boolean isReady();
+
+        /** The bytes of records that the client still wants. */
+        default long creditBytes() {
+            return Long.MAX_VALUE;
+        }
+
+        /** Empty if the client takes these entries as they are stored. */
+        default Optional<Decoder> decoderFor(List<LogEntry> entries) {
+            return Optional.empty();
+        }
+
+        /**
+         * The stored batches for one response. The first of a read may start before the offset asked for.
+         *
+         * @param sizeBytes the size of their payloads
+         */
+        void onBatches(List<LogEntry> entries, long sizeBytes, Marks marks);
+
+        /** @param nextOffset the first offset that the client has not got yet */
+        void onMarks(Marks marks, long nextOffset);
+
+        void onFinished();
+
+        void onRefused(Refusal refusal);
+    }
+
+    /** Entries that must be decoded for the client. */
+    private record Chunk(List<LogEntry> entries, long sizeBytes, Marks marks, Decoder decoder) {
+        /** The size of response for which the read holds memory. */
+        int responseBytes() {
+            return (int) Math.max(MIN_DECODED_BYTES, Math.min(sizeBytes, MAX_RESPONSE_BYTES));
+        }
+
+        long nextOffset() {
+            return entries.get(entries.size() - 1).nextOffset();
+        }
+    }
+
+    private final Streams streams;
+    private final Tenant.ReadMeter meter;
+    private final Permit permit;
+    private final TopicPartition partition;
+    private final UnreadBudget.Account unread;
+    private final Outlet outlet;
+    private final Sink sink = new Sink();
+
+    private @Nullable ReadSession session;
+
+    /** The first offset that the client has not got yet. */
+    private long nextOffset;
+
+    private long endOffset = Long.MAX_VALUE;
+    private @Nullable Chunk undecoded;
+    private @Nullable Marks lastSent;
+    private boolean ended;
+
+    PartitionRead(
+            Streams streams, Caller caller, TopicPartition partition, UnreadBudget.Account unread, Outlet outlet) {
+        this.streams = streams;
+        this.meter = caller.tenant().meterRead(this::resume);
+        this.permit = new Permit(caller, this::refuse, () -> false);
+        this.partition = partition;
+        this.unread = unread;
+        this.outlet = outlet;
+    }
+
+    void open(ReadSpec spec) {
+        streams.whenAllowed(permit, Operation.READ, partition, this::refuse, () -> {
+            if (!ended) {
+                streams.api().read(partition, spec, sink).ifOkOrElse(opened -> session = opened, this::refuse);
+            }
+        });
+    }
+
+    /** Continues when the client, its credit or the memory allows more. */
+    public void resume() {
+        if (ended) {
+            return;
+        }
+        if (undecoded != null) {
+            if (outlet.isReady()) {
+                streams.decodeTurns.request(sink);
+            }
+        } else if (session != null) {
+            session.resume();
+        }
+    }
+
+    public boolean waitsForQuota() {
+        return meter.isPaused();
+    }
+
+    /** Empty unless the read is under way on a replica that keeps up. */
+    public Optional<Marks> currentMarks() {
+        return ended || session == null ? Optional.empty() : session.marks();
+    }
+
+    /** Sends the marks, unless the client has had a response already. */
+    public void sendFirstMarks() {
+        if (lastSent == null) {
+            streams.withLocalMarks(partition, this::sendMarks);
+        }
+    }
+
+    public void sendMarksIfChanged(Marks marks) {
+        if (!marks.equals(lastSent)) {
+            sendMarks(marks);
+        }
+    }
+
+    public void sendMarks(Marks marks) {
+        if (!ended) {
+            lastSent = marks;
+            outlet.onMarks(marks, nextOffset);
+        }
+    }
+
+    private void sendAsStored(List<LogEntry> entries, Marks marks) {
+        int first = 0;
+        long bytes = 0;
+        for (int i = 0; i < entries.size(); i++) {
+            if (bytes > 0 && bytes + entries.get(i).sizeBytes() > MAX_RESPONSE_BYTES) {
+                sendBatches(entries.subList(first, i), bytes, marks);
+                first = i;
+                bytes = 0;
+            }
+            bytes += entries.get(i).payload().size();
+            nextOffset = entries.get(i).nextOffset();
+        }
+        sendBatches(first == 0 ? entries : entries.subList(first, entries.size()), bytes, marks);
+    }
+
+    private void sendBatches(List<LogEntry> entries, long sizeBytes, Marks marks) {
+        if (!ended) {
+            lastSent = marks;
+            outlet.onBatches(entries, sizeBytes, marks);
+        }
+    }
+
+    private void keep(@Nullable Chunk chunk) {
+        undecoded = chunk;
+        // The entries count twice, because they are on the heap, which has less room than the sockets' memory.
+        unread.hold(chunk == null ? 0 : 2 * chunk.sizeBytes() + chunk.responseBytes());
+    }
+
+    /** Ends the read at once. */
+    public void refuse(Refusal refusal) {
+        if (!ended) {
+            cancel();
+            outlet.onRefused(refusal);
+        }
+    }
+
+    /** Ends the read without telling the outlet. */
+    public void cancel() {
+        if (!ended) {
+            ended = true;
+            permit.release();
+            meter.close();
+            keep(null);
+            unread.cancelReservation();
+            streams.decodeTurns.forget(sink);
+            if (session != null) {
+                session.cancel();
+            }
+        }
+    }
+
+    /** Takes the entries from the partition, and the responses from the decode thread. */
+    private final class Sink implements ReadSink, DecodeTurns.Reader {
+        @Override
+        public void onBegin(long start, long end) {
+            nextOffset = start;
+            endOffset = end;
+            outlet.onBegun(start);
+        }
+
+        @Override
+        public boolean isReady() {
+            boolean ready = !ended && undecoded == null && outlet.isReady();
+            if (!ready) {
+                // Other reads need the room, and this client may never read again.
+                unread.cancelReservation();
+            }
+            return ready;
+        }
+
+        @Override
+        public long maxChunkBytes() {
+            return Math.max(1, Math.min(outlet.creditBytes(), meter.maxChunkBytes()));
+        }
+
+        @Override
+        public boolean hasRoomFor(long sizeBytes) {
+            if (sizeBytes == 0) {
+                unread.cancelReservation();
+                return true;
+            }
+            return meter.mayFetch(sizeBytes)
+                    && unread.reserve(UnreadBudget.footprint(sizeBytes), PartitionRead.this::resume);
+        }
+
+        @Override
+        public void onEntries(List<LogEntry> entries, Marks marks) {
+            if (ended) {
+                return;
+            }
+            meter.onFetched(entries);
+            Optional<Decoder> decoder = outlet.decoderFor(entries);
+            if (decoder.isPresent()) {
+                keep(new Chunk(
+                        entries, entries.stream().mapToLong(LogEntry::sizeBytes).sum(), marks, decoder.get()));
+                resume();
+            } else {
+                sendAsStored(entries, marks);
+            }
+            unread.cancelReservation();
+        }
+
+        @Override
+        public Decoder decoder() {
+            return requireNonNull(undecoded).decoder();
+        }
+
+        @Override
+        public Decoder.Job nextJob() {
+            Chunk chunk = requireNonNull(undecoded);
+            int roomBytes = unread.canSpare(MAX_RESPONSE_BYTES) ? MAX_RESPONSE_BYTES : chunk.responseBytes();
+            return new Decoder.Job(chunk.entries(), nextOffset, endOffset, (int) Math.min(roomBytes, maxChunkBytes()));
+        }
+
+        @Override
+        public void onDecoded(Decoder.Decoded decoded) {
+            Chunk chunk = undecoded;
+            if (chunk == null) {
+                return;
+            }
+            // A single record may decompress to far more than the read holds memory for.
+            if (decoded.sizeBytes() > chunk.responseBytes() && !unread.admits(decoded.sizeBytes())) {
+                refuse(unread.overloaded());
+                return;
+            }
+            nextOffset = decoded.nextOffset();
+            keep(nextOffset < Math.min(endOffset, chunk.nextOffset()) ? chunk : null);
+            // A sign of life may have carried newer marks than the chunk's, and marks must not go back.
+            Marks marks = currentMarks().orElse(chunk.marks());
+            lastSent = marks;
+            decoded.send().accept(marks);
+            resume();
+        }
+
+        @Override
+        public void onCaughtUp(Marks marks) {
+            sendMarksIfChanged(marks);
+        }
+
+        @Override
+        public void onEnd(Marks marks) {
+            sendMarksIfChanged(marks);
+            if (!ended) {
+                cancel();
+                outlet.onFinished();
+            }
+        }
+
+        @Override
+        public void onRefused(Refusal refusal) {
+            refuse(refusal);
+        }
+    }
+}

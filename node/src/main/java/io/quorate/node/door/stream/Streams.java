@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.stream;
+
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.door.access.Caller;
+import io.quorate.node.door.access.Permit;
+import io.quorate.node.door.access.Right;
+import io.quorate.node.seam.EventLoop;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Opens the sessions and reads of a node for its door, and holds the parts that they share. Event loop only. */
+public final class Streams {
+    private static final Logger LOG = LoggerFactory.getLogger(Streams.class);
+
+    final WaitingAppends waiting = new WaitingAppends();
+    final DecodeTurns decodeTurns;
+
+    private final Supplier<NodeApi> node;
+
+    /** @param decodeThread runs one task at a time */
+    public Streams(Supplier<NodeApi> node, EventLoop loop, Executor decodeThread) {
+        this.node = node;
+        this.decodeTurns = new DecodeTurns(loop, decodeThread);
+    }
+
+    public AppendSession openAppend(
+            Caller caller, TopicPartition partition, OptionalLong generation, AppendSession.Outlet outlet) {
+        AppendSession session = new AppendSession(this, caller, partition, outlet);
+        session.open(generation);
+        return session;
+    }
+
+    public PartitionRead openRead(
+            Caller caller,
+            TopicPartition partition,
+            ReadSpec spec,
+            UnreadBudget.Account unread,
+            PartitionRead.Outlet outlet) {
+        PartitionRead read = new PartitionRead(this, caller, partition, unread, outlet);
+        read.open(spec);
+        return read;
+    }
+
+    NodeApi api() {
+        return node.get();
+    }
+
+    /** Runs {@code then} once the permit holds the right, and this node can tell whether the partition exists. */
+    void whenAllowed(
+            Permit permit, Operation operation, TopicPartition partition, Consumer<Refusal> refuse, Runnable then) {
+        Runnable lookUp = () -> api().whenKnown(partition, unlessRefused(refuse, then));
+        permit.request(Right.topic(operation, partition.topic()), unlessRefused(refuse, lookUp));
+    }
+
+    /**
+     * Returns a callback that runs the step unless it gets a refusal. An exception becomes a refusal too: the step may
+     * run in a later task, where it would stop the node.
+     */
+    public static Consumer<Optional<Refusal>> unlessRefused(Consumer<Refusal> refuse, Runnable step) {
+        return refusal -> refusal.ifPresentOrElse(refuse, () -> {
+            try {
+                step.run();
+            } catch (RuntimeException bug) {
+                LOG.error("a call failed", bug);
+                refuse.accept(Refusal.internalError());
+            }
+        });
+    }
+
+    /** Passes on the marks of this node's replica, if it can be read. This asks no other node. */
+    void withLocalMarks(TopicPartition partition, Consumer<Marks> then) {
+        api().tail(partition, ReadConsistency.LOCAL, tail -> tail.ifOkOrElse(then, unreadable -> {}));
+    }
+}

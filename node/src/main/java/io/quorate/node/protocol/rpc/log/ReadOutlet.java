@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc.log;
+
+import io.quorate.node.api.Marks;
+import io.quorate.node.door.stream.Decoder;
+import io.quorate.node.door.stream.PartitionRead;
+import io.quorate.node.door.stream.UnreadBudget;
+import io.quorate.node.protocol.rpc.CallGate;
+import io.quorate.node.protocol.rpc.CurrentCall;
+import io.quorate.node.protocol.rpc.Requests;
+import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.v1.ReadRequest;
+import io.quorate.v1.ReadResponse;
+import io.quorate.wire.BatchHeader;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Translates the request and the responses of one {@link PartitionRead}. A subclass carries them on a stream or a lane,
+ * and calls {@link #cancel} at the end. Event loop only.
+ */
+abstract class ReadOutlet implements PartitionRead.Outlet {
+    final LogContext context;
+
+    /** Null until the door has returned it. The door may call this outlet earlier. */
+    @Nullable
+    PartitionRead read;
+
+    private boolean plain;
+    private boolean takesVersion2;
+    private boolean ended;
+
+    ReadOutlet(LogContext context) {
+        this.context = context;
+    }
+
+    /** @param costBytes the credit that the response uses */
+    abstract void respond(ReadResponse response, long costBytes);
+
+    final void open(ReadRequest request, UnreadBudget.Account unread) {
+        plain = request.getPlain();
+        takesVersion2 = Integer.toUnsignedLong(request.getMaxBatchVersion()) >= BatchHeader.VERSION_2;
+        try {
+            read = context.door()
+                    .openRead(
+                            CurrentCall.caller(),
+                            Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId()),
+                            ReadRequests.specOf(request),
+                            unread,
+                            this);
+            if (ended) {
+                read.cancel();
+            }
+        } catch (InvalidRequestException invalid) {
+            onRefused(invalid.refusal());
+        }
+    }
+
+    @Override
+    public final void onBatches(List<LogEntry> entries, long sizeBytes, Marks marks) {
+        ReadResponse.Builder response = ReadResponse.newBuilder();
+        for (LogEntry entry : entries) {
+            response.addBatches(BatchDecoder.asStored(entry));
+        }
+        respond(withMarks(response, marks), sizeBytes);
+    }
+
+    @Override
+    public final void onMarks(Marks marks, long nextOffset) {
+        send(ReadResponse.newBuilder(), marks, nextOffset, 0);
+    }
+
+    @Override
+    public final Optional<Decoder> decoderFor(List<LogEntry> entries) {
+        if (!plain
+                && (takesVersion2 || entries.stream().noneMatch(entry -> BatchDecoder.isVersion2(entry.payload())))) {
+            return Optional.empty();
+        }
+        return Optional.of(job -> context.decoder()
+                .decode(job, plain)
+                .map(part -> new Decoder.Decoded(
+                        part.sizeBytes(),
+                        part.nextOffset(),
+                        marks -> send(part.response(), marks, part.nextOffset(), part.sizeBytes()))));
+    }
+
+    private void send(ReadResponse.Builder response, Marks marks, long nextOffset, long costBytes) {
+        respond(withMarks(plain ? response.setNextOffset(nextOffset) : response, marks), costBytes);
+    }
+
+    private static ReadResponse withMarks(ReadResponse.Builder response, Marks marks) {
+        return response.setHighWatermark(marks.highWatermark())
+                .setLowWatermark(marks.lowWatermark())
+                .setGeneration(marks.generation())
+                .build();
+    }
+
+    final void resume() {
+        if (read != null) {
+            read.resume();
+        }
+    }
+
+    public final void shutDown() {
+        if (read != null) {
+            read.refuse(CallGate.shuttingDown());
+        }
+    }
+
+    public void cancel() {
+        ended = true;
+        if (read != null) {
+            read.cancel();
+        }
+    }
+}
