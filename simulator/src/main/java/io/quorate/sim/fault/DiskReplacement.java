@@ -132,7 +132,7 @@ public final class DiskReplacement {
                     .require(
                             reason != Reason.INTERNAL && reason != Reason.INVALID_ARGUMENT,
                             Invariant.ANSWER_PLAUSIBLE,
-                            "readmitting " + node.id() + " was refused: " + refused.refusal());
+                            () -> "readmitting " + node.id() + " was refused: " + refused.refusal());
             leader = Clients.leaderNamedBy(refused.refusal());
         }
         askAgain(node, port, leader);

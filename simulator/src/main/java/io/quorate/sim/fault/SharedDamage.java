@@ -122,7 +122,7 @@ public final class SharedDamage {
                 verdict.require(
                         reason != Reason.INTERNAL && reason != Reason.INVALID_ARGUMENT,
                         Invariant.ANSWER_PLAUSIBLE,
-                        "accepting the loss on " + node + " was refused: " + refused.refusal());
+                        () -> "accepting the loss on " + node + " was refused: " + refused.refusal());
             }
         });
     }

@@ -2,6 +2,7 @@
 package io.quorate.sim.invariant;
 
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,9 +28,10 @@ public final class Verdict {
         }
     }
 
-    public void require(boolean holds, Invariant invariant, String detail) {
+    /** @param detail is asked only for a violation, since formatting costs more than most checks */
+    public void require(boolean holds, Invariant invariant, Supplier<String> detail) {
         if (!holds) {
-            Violation violation = new Violation(invariant, detail);
+            Violation violation = new Violation(invariant, detail.get());
             found(violation);
             throw violation;
         }

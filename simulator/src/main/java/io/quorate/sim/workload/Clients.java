@@ -107,7 +107,7 @@ public final class Clients {
                         && refusal.reason() != Reason.UNKNOWN_PARTITION
                         && refusal.reason() != Reason.TOPIC_RECREATED,
                 Invariant.ANSWER_PLAUSIBLE,
-                client + " named a topic that exists, but was refused: " + refusal);
+                () -> client + " named a topic that exists, but was refused: " + refusal);
     }
 
     void count(Refusal refusal) {

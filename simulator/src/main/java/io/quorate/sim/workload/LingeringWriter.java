@@ -150,8 +150,8 @@ final class LingeringWriter {
                     .require(
                             generation == over.target().generation(),
                             Invariant.ACKNOWLEDGED_IN_ITS_GENERATION,
-                            batch + " was sent to generation " + over.target().generation() + " and is acknowledged in "
-                                    + generation);
+                            () -> batch + " was sent to generation "
+                                    + over.target().generation() + " and is acknowledged in " + generation);
             clients.verdict().judge(() -> clients.checker().onAcknowledged(batch, baseOffset, generation, duplicate));
         }
 

@@ -73,7 +73,7 @@ final class Mover {
                                         reason != Reason.INTERNAL
                                                 && (mayBeResized || reason != Reason.INVALID_ARGUMENT),
                                         Invariant.ANSWER_PLAUSIBLE,
-                                        "a move of " + partition.name() + " to " + wanted + " was refused: "
+                                        () -> "a move of " + partition.name() + " to " + wanted + " was refused: "
                                                 + refused.refusal());
                     } else {
                         clients.sightings().met(RareState.PARTITION_MOVED);

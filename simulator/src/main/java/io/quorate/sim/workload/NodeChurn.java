@@ -207,7 +207,7 @@ public final class NodeChurn {
                 .require(
                         reason != Reason.INTERNAL && reason != Reason.INVALID_ARGUMENT,
                         Invariant.ANSWER_PLAUSIBLE,
-                        change + " was refused: " + refusal);
+                        () -> change + " was refused: " + refusal);
         askAgain(change, port, Clients.leaderNamedBy(refusal), completion);
     }
 

@@ -149,7 +149,7 @@ final class SimulatedProducer {
                     .require(
                             generation.isEmpty() || opened >= generation.getAsLong(),
                             Invariant.ANSWER_PLAUSIBLE,
-                            name + " named generation " + generation + " and got " + opened);
+                            () -> name + " named generation " + generation + " and got " + opened);
             opening.port.reply(() -> onOpened(opening, opened));
         } else if (result instanceof Result.Refused<AppendTarget> refused) {
             opening.port.reply(() -> onRefused(opening, refused.refusal()));
@@ -198,8 +198,8 @@ final class SimulatedProducer {
                     .require(
                             generation == over.target().generation(),
                             Invariant.ACKNOWLEDGED_IN_ITS_GENERATION,
-                            batch + " was sent to generation " + over.target().generation() + " and is acknowledged in "
-                                    + generation);
+                            () -> batch + " was sent to generation "
+                                    + over.target().generation() + " and is acknowledged in " + generation);
             clients.verdict().judge(() -> clients.checker().onAcknowledged(batch, baseOffset, generation, duplicate));
             over.port.reply(() -> onAcknowledged(over, batch));
         }
@@ -223,12 +223,12 @@ final class SimulatedProducer {
                     .require(
                             !misjudged,
                             Invariant.EXACTLY_ONCE,
-                            batch + " is next in sequence, but was refused: " + refusal);
+                            () -> batch + " is next in sequence, but was refused: " + refusal);
             over.port.reply(() -> SimulatedProducer.this.onRefused(over, refusal));
         }
 
         private void requireFirstAnswer() {
-            clients.verdict().require(!answered, Invariant.ANSWER_PLAUSIBLE, batch + " is answered twice");
+            clients.verdict().require(!answered, Invariant.ANSWER_PLAUSIBLE, () -> batch + " is answered twice");
             answered = true;
         }
     }
@@ -253,7 +253,7 @@ final class SimulatedProducer {
                 .require(
                         outstanding.peek() == batch,
                         Invariant.ANSWER_PLAUSIBLE,
-                        batch + " was acknowledged before " + outstanding.peek());
+                        () -> batch + " was acknowledged before " + outstanding.peek());
         outstanding.remove();
         awaitProgress(over);
         if (awaitsRoom) {
@@ -272,7 +272,7 @@ final class SimulatedProducer {
                                 && refusal.reason() != Reason.CORRUPT_BATCH
                                 && refusal.reason() != Reason.INTERNAL,
                         Invariant.ANSWER_PLAUSIBLE,
-                        name + " sent a valid request, but was refused: " + refusal);
+                        () -> name + " sent a valid request, but was refused: " + refusal);
         clients.requireNotGone(name, refusal);
         clients.count(refusal);
         if (refusal.reason() == Reason.FENCED) {
@@ -281,7 +281,7 @@ final class SimulatedProducer {
                     .require(
                             newer > knownGeneration,
                             Invariant.ANSWER_PLAUSIBLE,
-                            name + " in generation " + knownGeneration + " was fenced: " + refusal);
+                            () -> name + " in generation " + knownGeneration + " was fenced: " + refusal);
             knownGeneration = newer;
             fenced = true;
         }

@@ -162,7 +162,7 @@ final class SimulatedReader {
                     .require(
                             !consistency.isLinearizable() || entries.get(0).nextOffset() > trimmedBefore,
                             Invariant.READS_ARE_COMMITTED_PREFIX,
-                            name + " was given " + entries.get(0) + " after a trim to " + trimmedBefore);
+                            () -> name + " was given " + entries.get(0) + " after a trim to " + trimmedBefore);
             clients.verdict().judge(() -> checker.onEntries(entries));
             judgeEnd(marks);
             credit--;
@@ -211,7 +211,7 @@ final class SimulatedReader {
                                     && refusal.reason() != Reason.INTERNAL
                                     && refusal.reason() != Reason.INVALID_ARGUMENT,
                             Invariant.ANSWER_PLAUSIBLE,
-                            name + " sent a valid request, but was refused: " + refusal);
+                            () -> name + " sent a valid request, but was refused: " + refusal);
             if (this == current && refusal.reason() == Reason.TRIMMED) {
                 clients.sightings().met(RareState.READER_OVERTAKEN_BY_TRIM);
                 long lowWatermark = Long.parseLong(refusal.metadata().get("low_watermark"));
@@ -222,7 +222,10 @@ final class SimulatedReader {
 
         private void requireActive() {
             clients.verdict()
-                    .require(!ended, Invariant.ANSWER_PLAUSIBLE, name + " got a callback after its read has ended");
+                    .require(
+                            !ended,
+                            Invariant.ANSWER_PLAUSIBLE,
+                            () -> name + " got a callback after its read has ended");
         }
     }
 }

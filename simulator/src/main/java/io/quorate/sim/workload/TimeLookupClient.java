@@ -74,7 +74,8 @@ final class TimeLookupClient {
                         .require(
                                 false,
                                 Invariant.FOUND_TIME_MISSES_NOTHING,
-                                "the records of " + partition.name() + " since " + millis + " ms begin at " + found
+                                () -> "the records of " + partition.name() + " since " + millis + " ms begin at "
+                                        + found
                                         + ", but " + entry + " has timestamp " + entry.timestampMillis()
                                         + ", and no later entry is older");
             }

@@ -139,7 +139,7 @@ public final class TopicChurn {
                 .require(
                         TopicCreator.RETRIABLE.contains(refusal.reason()),
                         Invariant.ANSWER_PLAUSIBLE,
-                        "deleting topic " + TOPIC + " was refused: " + refusal);
+                        () -> "deleting topic " + TOPIC + " was refused: " + refusal);
         retry(from, Clients.leaderNamedBy(refusal));
     }
 

@@ -118,7 +118,7 @@ final class TopicCreator {
                 .require(
                         knowsItExists || doesNotKnowItYet || RETRIABLE.contains(refusal.reason()),
                         Invariant.ANSWER_PLAUSIBLE,
-                        "creating topic " + topic + " was refused: " + refusal);
+                        () -> "creating topic " + topic + " was refused: " + refusal);
         retry(from, Clients.leaderNamedBy(refusal));
     }
 

@@ -50,7 +50,7 @@ final class Trimmer {
                         .require(
                                 lowWatermark >= offset && lowWatermark <= oracle.nextOffset(),
                                 Invariant.ANSWER_PLAUSIBLE,
-                                partition.name() + " was trimmed to " + offset + ", but its low-water mark is "
+                                () -> partition.name() + " was trimmed to " + offset + ", but its low-water mark is "
                                         + lowWatermark);
                 oracle.onTrimAcknowledged(lowWatermark);
                 clients.sightings().met(RareState.TRIMMED);
@@ -60,7 +60,7 @@ final class Trimmer {
                         .require(
                                 reason != Reason.INTERNAL && reason != Reason.INVALID_ARGUMENT,
                                 Invariant.ANSWER_PLAUSIBLE,
-                                "a trim was refused: " + refused.refusal());
+                                () -> "a trim was refused: " + refused.refusal());
             }
         });
     }

@@ -64,7 +64,7 @@ final class TrueTimeLookupClient {
                                         || found.offset() <= some.baseOffset()
                                         || found.marks().lowWatermark() > some.baseOffset(),
                                 Invariant.FOUND_TIME_MISSES_NOTHING,
-                                "the records of " + partition.name() + " since " + since + " ms begin at " + found
+                                () -> "the records of " + partition.name() + " since " + since + " ms begin at " + found
                                         + ", but " + some + " was made at " + TrueTime.madeMillis(some));
             }
         });

@@ -25,18 +25,23 @@ import javax.tools.ToolProvider;
 final class MutantCompiler {
     private static final Path ROOT = Path.of("..");
 
+    private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
+
+    /** Shared by all compilations, which would otherwise spend most of their time on listing the libraries. */
+    private static final JavaFileManager LIBRARIES = COMPILER.getStandardFileManager(null, null, null);
+
     private MutantCompiler() {}
 
     /** Class files by binary name. */
-    static Map<String, byte[]> compile(Mutant mutant) {
+    static synchronized Map<String, byte[]> compile(Mutant mutant) {
         List<JavaFileObject> units = new ArrayList<>();
         sourcesOf(mutant).forEach((path, text) -> units.add(new Source(path, text)));
-        JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
+
         StringWriter complaints = new StringWriter();
-        ClassFiles classFiles = new ClassFiles(compiler.getStandardFileManager(null, null, null));
-        List<String> options = List.of(
-                "-proc:none", "-nowarn", "--release", "17", "-classpath", System.getProperty("java.class.path"));
-        if (!compiler.getTask(complaints, classFiles, null, options, null, units)
+        ClassFiles classFiles = new ClassFiles(LIBRARIES);
+        List<String> options =
+                List.of("-proc:none", "-nowarn", "-implicit:none", "-classpath", System.getProperty("java.class.path"));
+        if (!COMPILER.getTask(complaints, classFiles, null, options, null, units)
                 .call()) {
             throw new IllegalStateException(mutant + " does not compile:\n" + complaints);
         }

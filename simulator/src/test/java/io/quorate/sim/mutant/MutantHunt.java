@@ -13,6 +13,7 @@ final class MutantHunt {
     private static final long SEEDS_APART = 1_000_000;
 
     private final Mutant mutant;
+    private final ClassLoader loader;
     private final LongFunction<String> runner;
     private final List<Integer> seedsUntilKilled = new ArrayList<>();
     private final Map<String, Integer> fired = new TreeMap<>();
@@ -20,13 +21,13 @@ final class MutantHunt {
 
     MutantHunt(Mutant mutant) {
         this.mutant = mutant;
-        this.runner = load(mutant, mutant.by().className());
+        this.loader = new MutantClassLoader(MutantCompiler.compile(mutant));
+        this.runner = load(mutant.by().className());
     }
 
     /** Creates an instance of the named class in a class loader with the mutated code. */
     @SuppressWarnings("unchecked")
-    static LongFunction<String> load(Mutant mutant, String className) {
-        ClassLoader loader = new MutantClassLoader(MutantCompiler.compile(mutant));
+    LongFunction<String> load(String className) {
         try {
             Class<?> runner = loader.loadClass(className);
             return (LongFunction<String>)

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @DisplayName("The simulator")
 class MutantTest {
     @ParameterizedTest(name = "{0}")
-    @ValueSource(strings = {"M01", "M03", "M05", "M24", "E83"})
+    @ValueSource(strings = {"M03", "M05", "M24", "E83"})
     @DisplayName("finds a deliberate bug and names the broken invariant")
     void kills(String id) {
         MutantHunt hunt = new MutantHunt(Mutant.named(id)).run(1, 100);
@@ -36,13 +36,14 @@ class MutantTest {
     }
 
     @Test
-    @DisplayName("shortens a failing run to a scenario that breaks the same invariant and has a timeline")
+    @DisplayName(
+            "finds a bug, and shortens the failing run to a scenario that breaks the same invariant and has a timeline")
     void minimises() {
         // Any vote exposes this mutant, so every fault can be dropped and every reduction applies.
-        Mutant mutant = Mutant.named("M01");
-        long seed = new MutantHunt(mutant).run(1, 100).killingSeed();
+        MutantHunt hunt = new MutantHunt(Mutant.named("M01")).run(1, 100);
+        assertTrue(hunt.isKilledByItsInvariants(), () -> "ended with " + hunt.fired());
 
-        String outcome = MutantHunt.load(mutant, MinimiserRun.class.getName()).apply(seed);
+        String outcome = hunt.load(MinimiserRun.class.getName()).apply(hunt.killingSeed());
 
         String[] facts = outcome.lines().findFirst().orElseThrow().split(">");
         assertEquals(facts[0], facts[1], "invariants");
