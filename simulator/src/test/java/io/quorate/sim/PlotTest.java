@@ -44,6 +44,8 @@ class PlotTest {
             EnumSet.of(RareState.RECORD_ROTTED_ON_MAJORITY, RareState.RECORD_LOST_EVERYWHERE, RareState.LOSS_ACCEPTED),
             Plot.SLOW_VOTES,
             EnumSet.of(RareState.ELECTED_BY_SLOW_VOTES),
+            Plot.STALLED_LEADER,
+            EnumSet.of(RareState.LEADER_GAVE_UP_FOR_ITS_DISK),
             Plot.STRANDED_LEADER,
             EnumSet.of(
                     RareState.SNAPSHOT_OVER_UNCOMMITTED_TAIL,

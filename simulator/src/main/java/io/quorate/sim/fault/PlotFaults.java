@@ -69,6 +69,7 @@ public final class PlotFaults {
             case EARLIER_CLUSTER -> new BackupFaults(context).earlier();
             case LARGE_MESSAGES_LOST -> new ProgressFaults(context).narrowPaths();
             case SLOW_VOTES -> new ProgressFaults(context).slowDisks();
+            case STALLED_LEADER -> new ProgressFaults(context).hangDisks();
             case SHARED_DAMAGE -> new DamageFaults(context).start();
             case GROWN_CLUSTER -> new FounderFaults(context, grown).start();
             case STRANDED_LEADER -> after(FIRST_MILLIS, () -> strand(injector));

@@ -27,6 +27,9 @@ final class ProgressFaults {
 
     private static final int ELECTED_WITHIN_FLUSHES = 25;
 
+    /** Time for the checker to notice a leader that stays. */
+    private static final int HANGS_LONGER_MILLIS = 1_000;
+
     private final PlotContext context;
     private final SimulationOptions options;
     private final Prng prng;
@@ -53,6 +56,23 @@ final class ProgressFaults {
         int within = GIVES_WAY_ELECTION_TIMEOUTS * electionMillis;
         int forMillis = within + ProgressCheck.COMMITS_WITHIN_MILLIS;
         context.inject(Kind.NARROW, leading.get(prng.nextInt(leading.size())), SMALL_MESSAGE_BYTES, forMillis, within);
+    }
+
+    void hangDisks() {
+        context.after(FIRST_MILLIS, this::hang);
+    }
+
+    /** The batch makes sure that the disk has work. A node cannot notice the hang of an idle disk. */
+    private void hang() {
+        List<Integer> leading = context.leaders().get();
+        if (leading.isEmpty()) {
+            context.after(LOOK_AGAIN_MILLIS, this::hang);
+            return;
+        }
+        int forMillis = options.stallLimitMillis() + HANGS_LONGER_MILLIS;
+        context.inject(Kind.HANG, leading.get(prng.nextInt(leading.size())), forMillis);
+        context.inject(Kind.WRITE, 1);
+        context.after(forMillis + prng.nextInt(CALM_MILLIS_MAX), this::hang);
     }
 
     void slowDisks() {

@@ -34,7 +34,9 @@ public enum Plot {
      * A cluster of one or three nodes grows and shrinks. Then its founders start on empty disks, with the configuration
      * of the first day, and often out of reach of the other nodes.
      */
-    GROWN_CLUSTER(25);
+    GROWN_CLUSTER(25),
+    /** The disk of a leader hangs for longer than it may lead with it, while its followers are healthy. */
+    STALLED_LEADER(15);
 
     /** Plots need at least this many replicas, so that a majority survives the loss of one. */
     public static final int REPLICAS_MIN = 3;
@@ -59,7 +61,7 @@ public enum Plot {
             case NONE -> drawn;
             case STRANDED_LEADER, OLDER_DISK, EARLIER_CLUSTER -> base.trimmingSoon();
             // Clients must be served meanwhile, so nothing else may fail.
-            case LARGE_MESSAGES_LOST, SLOW_VOTES -> drawn.calm().trimmingSoon();
+            case LARGE_MESSAGES_LOST, SLOW_VOTES, STALLED_LEADER -> drawn.calm().trimmingSoon();
             case SHARED_DAMAGE -> drawn.calm();
             case WRONG_CLOCKS -> base.keepingForAnHour();
             case GROWN_CLUSTER -> base.trimmingSoon().growingFrom(prng.nextInt(3) > 0 ? 1 : 3);
