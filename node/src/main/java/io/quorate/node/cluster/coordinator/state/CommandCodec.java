@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator.state;
 
+import io.quorate.node.replication.group.FieldReader;
+import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.raft.log.Payload;
 import java.util.List;
 

@@ -4,6 +4,8 @@ package io.quorate.node.cluster.coordinator.state;
 import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.cluster.coordinator.state.Group.Ownership;
 import io.quorate.node.cluster.coordinator.state.Group.StoredOffset;
+import io.quorate.node.replication.group.FieldReader;
+import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.raft.log.Payload;
 import java.util.List;
 

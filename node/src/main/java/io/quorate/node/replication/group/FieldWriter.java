@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.cluster.coordinator.state;
+package io.quorate.node.replication.group;
 
 import io.quorate.raft.log.Payload;
 import java.io.ByteArrayOutputStream;

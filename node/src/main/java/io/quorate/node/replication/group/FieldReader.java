@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.cluster.coordinator.state;
+package io.quorate.node.replication.group;
 
-import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.raft.log.Payload;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -76,14 +75,14 @@ public final class FieldReader {
         }
     }
 
-    void expectVersion(int known) {
+    public void expectVersion(int known) {
         long version = number();
         if (version != known) {
             throw unreadable("version " + version);
         }
     }
 
-    void expectEnd() {
+    public void expectEnd() {
         if (in.hasRemaining()) {
             throw unreadable(in.remaining() + " bytes after its end");
         }
