@@ -11,6 +11,7 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.OwnStamps;
 import io.quorate.node.cluster.admission.PeerGuard;
+import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.CoordinatorReplica;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.coordinator.routing.ConsumerGroups;
@@ -118,6 +119,7 @@ final class AdmittedNode {
     private final LeaderBalancer balancer;
     private final NodeTicks ticks;
     private final Scrubber scrubber;
+    private final Questions questions;
     private final ConsumerGroups groups;
     private final RequestRouter router;
     private final SecurityDuties duties;
@@ -264,8 +266,15 @@ final class AdmittedNode {
         metadata = openRegistry(context, registryLog, known, guard, seams.prng());
 
         all = new AllReplicas(metadata, replicas);
+        questions = new Questions(
+                self,
+                loop,
+                seams.transport()::send,
+                locator::leaderOf,
+                seams.prng(),
+                (long) settings.tickMillis() * settings.raft().electionTimeoutTicks());
         groups = new ConsumerGroups(
-                context, settings.clientAddress(), settings.groups(), metadata, replicas, catalog, seams.prng());
+                context, settings.clientAddress(), settings.groups(), metadata, replicas, catalog, questions);
         balancer = new LeaderBalancer(
                 self,
                 loop,
@@ -300,7 +309,7 @@ final class AdmittedNode {
                 new ObservedRequests(loop.clock(), observer),
                 groups.api(),
                 security);
-        duties = security.begin(context, metadata, history, router::openAudit, seams.prng());
+        duties = security.begin(context, metadata, questions, history, router::openAudit, seams.prng());
     }
 
     private MetadataService openRegistry(
@@ -502,7 +511,7 @@ final class AdmittedNode {
     /** Passes a message to its replica. Returns false if the message is damaged or has no replica here. */
     boolean deliver(NodeId from, PeerMessage message) {
         if (message instanceof PeerMessage.Exchange exchange) {
-            return duties.deliver(from, exchange) || groups.deliver(from, exchange);
+            return questions.deliver(from, exchange);
         }
         if (message instanceof PeerMessage.Unreadable unreadable) {
             return all.stepUnreadable(from, unreadable);

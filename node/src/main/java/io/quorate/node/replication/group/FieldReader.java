@@ -47,17 +47,22 @@ public final class FieldReader {
     }
 
     public String text() {
-        byte[] bytes = array();
+        byte[] bytes = array(length());
         return bytes.length == 0 ? "" : new String(bytes, StandardCharsets.UTF_8);
     }
 
     /** Returns a copy, so that a small value does not keep its whole entry in memory. */
     public Payload bytes() {
-        return Payload.wrap(array());
+        return Payload.wrap(array(length()));
     }
 
-    private byte[] array() {
-        byte[] bytes = new byte[length()];
+    /** Returns a copy of all bytes that have not been read. */
+    public Payload rest() {
+        return Payload.wrap(array(in.remaining()));
+    }
+
+    private byte[] array(int length) {
+        byte[] bytes = new byte[length];
         in.get(bytes);
         return bytes;
     }

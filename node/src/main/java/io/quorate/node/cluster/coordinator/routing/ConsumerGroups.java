@@ -2,20 +2,17 @@
 package io.quorate.node.cluster.coordinator.routing;
 
 import io.quorate.node.api.GroupApi;
+import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.CoordinatorReplica;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.replica.ReplicaContext;
-import io.quorate.node.seam.PeerMessage;
-import io.quorate.raft.Prng;
-import io.quorate.raft.log.NodeId;
 
 /** The parts of a node that serve consumer groups. They do nothing until a group is used. Event loop only. */
 public final class ConsumerGroups {
     private final LocalLeaders local;
-    private final Inquiries inquiries;
     private final Attempts attempts;
     private final LagSurvey survey;
     private final GroupApi api;
@@ -28,23 +25,18 @@ public final class ConsumerGroups {
             MetadataService metadata,
             LocalReplicas replicas,
             TopicCatalog catalog,
-            Prng prng) {
+            Questions questions) {
         local = new LocalLeaders(node, metadata, replicas, catalog, settings);
-        inquiries = new Inquiries(node, local, prng);
+        local.register(questions);
         attempts = new Attempts(node.loop(), node.observer());
-        OffsetFinder finder = new OffsetFinder(node.loop(), node.locator(), catalog, inquiries);
+        OffsetFinder finder = new OffsetFinder(node.loop(), node.locator(), catalog, questions);
         survey = new LagSurvey(node.loop(), local, catalog, finder, node.observer());
         api = new GroupRequests(
-                node, address, settings, catalog, new Coordinators(metadata, local, inquiries), attempts, finder);
+                node, address, settings, catalog, new Coordinators(metadata, local, questions), attempts, finder);
     }
 
     public GroupApi api() {
         return api;
-    }
-
-    /** Handles another node's question or answer. Returns false if it cannot be read. */
-    public boolean deliver(NodeId from, PeerMessage.Exchange message) {
-        return inquiries.deliver(from, message);
     }
 
     public void onRegistryChanged() {

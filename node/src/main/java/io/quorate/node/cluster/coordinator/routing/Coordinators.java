@@ -6,7 +6,10 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.Coordinator;
+import io.quorate.node.cluster.coordinator.routing.GroupQuestions.CreateTopic;
+import io.quorate.node.cluster.coordinator.routing.GroupQuestions.ListGroups;
 import io.quorate.node.cluster.coordinator.state.GroupRefusals;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.feature.Feature;
@@ -25,15 +28,15 @@ final class Coordinators {
 
     private final MetadataService metadata;
     private final LocalLeaders local;
-    private final Inquiries inquiries;
+    private final Questions questions;
 
     /** The requests that wait for one question to the metadata leader. */
     private final List<Consumer<Result<Boolean>>> awaitingCreation = new ArrayList<>();
 
-    Coordinators(MetadataService metadata, LocalLeaders local, Inquiries inquiries) {
+    Coordinators(MetadataService metadata, LocalLeaders local, Questions questions) {
         this.metadata = metadata;
         this.local = local;
-        this.inquiries = inquiries;
+        this.questions = questions;
     }
 
     /** Says where a group is stored, so it must never change. */
@@ -83,8 +86,8 @@ final class Coordinators {
                 answer,
                 partitions -> Gather.<TopicPartition, Result<List<Summary>>>all(
                         partitions,
-                        (partition, done) -> inquiries.askLeader(
-                                LocalLeaders.nameOf(partition), new Inquiry.ListGroups(partition.partition()), done),
+                        (partition, done) -> questions.askLeader(
+                                LocalLeaders.nameOf(partition), new ListGroups(partition.partition()), done),
                         results -> answer.accept(Result.all(results).map(Coordinators::merge))));
     }
 
@@ -131,7 +134,7 @@ final class Coordinators {
     private void create(Consumer<Result<Boolean>> answer) {
         awaitingCreation.add(answer);
         if (awaitingCreation.size() == 1) {
-            inquiries.askLeader(GroupName.METADATA, new Inquiry.CreateTopic(), result -> {
+            questions.askLeader(GroupName.METADATA, new CreateTopic(), result -> {
                 List<Consumer<Result<Boolean>>> waiting = List.copyOf(awaitingCreation);
                 awaitingCreation.clear();
                 waiting.forEach(request -> request.accept(result));

@@ -9,10 +9,15 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.Coordinator;
 import io.quorate.node.cluster.coordinator.CoordinatorReplica;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
+import io.quorate.node.cluster.coordinator.routing.GroupQuestions.CreateTopic;
+import io.quorate.node.cluster.coordinator.routing.GroupQuestions.FindOffsets;
+import io.quorate.node.cluster.coordinator.routing.GroupQuestions.ListGroups;
+import io.quorate.node.cluster.coordinator.routing.GroupQuestions.Place;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.replication.group.GroupName;
@@ -27,7 +32,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** Finds the coordinators on this node, and answers the questions for the groups that it leads. Event loop only. */
-final class LocalLeaders implements Inquiry.Desk {
+final class LocalLeaders {
     private final ReplicaContext node;
     private final MetadataService metadata;
     private final LocalReplicas replicas;
@@ -45,6 +50,13 @@ final class LocalLeaders implements Inquiry.Desk {
         this.replicas = replicas;
         this.catalog = catalog;
         this.settings = settings;
+    }
+
+    void register(Questions questions) {
+        questions.<Boolean, CreateTopic>register(
+                CreateTopic.KIND, in -> new CreateTopic(), (question, answer) -> createTopic(answer));
+        questions.register(ListGroups.KIND, ListGroups::read, this::listGroups);
+        questions.register(FindOffsets.KIND, FindOffsets::read, this::findOffsets);
     }
 
     static GroupName nameOf(TopicPartition partition) {
@@ -75,8 +87,7 @@ final class LocalLeaders implements Inquiry.Desk {
                         node.locator().elsewhere(nameOf(partition), new Membership(state.target())))));
     }
 
-    @Override
-    public void createTopic(Consumer<Result<Boolean>> answer) {
+    private void createTopic(Consumer<Result<Boolean>> answer) {
         metadata.createGroupsTopic(
                 settings.partitions(),
                 outcome -> answer.accept(
@@ -96,24 +107,22 @@ final class LocalLeaders implements Inquiry.Desk {
         };
     }
 
-    @Override
-    public void listGroups(int partition, Consumer<Result<List<Summary>>> answer) {
-        if (partition >= partitions().size()) {
+    private void listGroups(ListGroups question, Consumer<Result<List<Summary>>> answer) {
+        if (question.partition() >= partitions().size()) {
             answer.accept(
                     Attempts.later("node " + node.self().value() + " has not heard of " + GroupApi.TOPIC + " yet"));
         } else {
-            coordinator(partitions().get(partition))
+            coordinator(partitions().get(question.partition()))
                     .orRefuse(
                             answer,
                             coordinator -> coordinator.read(reports -> new Result.Ok<>(reports.list()), answer));
         }
     }
 
-    @Override
-    public void findOffsets(Inquiry.FindOffsets question, Consumer<Result<Map<Long, FoundOffset>>> answer) {
+    private void findOffsets(FindOffsets question, Consumer<Result<Map<Long, FoundOffset>>> answer) {
         ReadConsistency consistency = question.confirmed() ? ReadConsistency.LEADER : ReadConsistency.LOCAL;
         Map<Long, FoundOffset> found = new TreeMap<>();
-        Gather.<Inquiry.Place, Result<FoundOffset>>all(
+        Gather.<Place, Result<FoundOffset>>all(
                 question.places(),
                 (place, done) -> find(place, consistency, result -> {
                     result.ifOkOrElse(offset -> found.put(place.partition(), offset), leftOut -> {});
@@ -122,7 +131,7 @@ final class LocalLeaders implements Inquiry.Desk {
                 all -> answer.accept(new Result.Ok<>(found)));
     }
 
-    private void find(Inquiry.Place place, ReadConsistency consistency, Consumer<Result<FoundOffset>> answer) {
+    private void find(Place place, ReadConsistency consistency, Consumer<Result<FoundOffset>> answer) {
         Result<PartitionReplica> replica = catalog.name(place.partition())
                 .map(LocalLeaders::nameOf)
                 .filter(name -> !name.isCoordinator())
@@ -131,7 +140,7 @@ final class LocalLeaders implements Inquiry.Desk {
         replica.orRefuse(
                 answer,
                 found -> found.run(partition -> {
-                    if (place.timeMillis() == Inquiry.Place.END) {
+                    if (place.timeMillis() == Place.END) {
                         partition.tail(
                                 consistency,
                                 tail -> answer.accept(

@@ -6,8 +6,10 @@ import io.quorate.node.api.GroupOffsets.Position;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
-import io.quorate.node.cluster.coordinator.routing.Inquiry.Place;
+import io.quorate.node.cluster.coordinator.routing.GroupQuestions.FindOffsets;
+import io.quorate.node.cluster.coordinator.routing.GroupQuestions.Place;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.seam.EventLoop;
@@ -37,14 +39,14 @@ final class OffsetFinder {
     private final EventLoop loop;
     private final LeaderLocator locator;
     private final TopicCatalog catalog;
-    private final Inquiries inquiries;
+    private final Questions questions;
     private int underWay;
 
-    OffsetFinder(EventLoop loop, LeaderLocator locator, TopicCatalog catalog, Inquiries inquiries) {
+    OffsetFinder(EventLoop loop, LeaderLocator locator, TopicCatalog catalog, Questions questions) {
         this.loop = loop;
         this.locator = locator;
         this.catalog = catalog;
-        this.inquiries = inquiries;
+        this.questions = questions;
     }
 
     /** Adds marks that cover every acknowledged record. A partition whose leader does not answer gets none. */
@@ -70,7 +72,7 @@ final class OffsetFinder {
                 .toList();
     }
 
-    /** See {@link Inquiry.FindOffsets}. */
+    /** See {@link FindOffsets}. */
     void find(List<Place> places, boolean confirmed, Consumer<Result<Map<Long, FoundOffset>>> answer) {
         if (underWay + places.size() > MAX_PLACES) {
             answer.accept(new Result.Refused<>(Refusal.of(
@@ -120,11 +122,8 @@ final class OffsetFinder {
             long times = ofNode.getValue().stream()
                     .filter(place -> place.timeMillis() != Place.END)
                     .count();
-            inquiries.ask(
-                    ofNode.getKey(),
-                    new Inquiry.FindOffsets(confirmed, ofNode.getValue()),
-                    Inquiries.TIMEOUT_MILLIS + times * MILLIS_PER_TIME,
-                    answer);
+            questions.ask(
+                    ofNode.getKey(), new FindOffsets(confirmed, ofNode.getValue()), times * MILLIS_PER_TIME, answer);
         }
 
         private void goOn(List<Place> missing) {

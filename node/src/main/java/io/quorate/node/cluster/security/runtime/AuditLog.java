@@ -7,6 +7,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.metadata.TopicState;
@@ -52,7 +53,7 @@ final class AuditLog {
         final AuditQueue queue;
 
         @Nullable
-        Errand underWay;
+        SecurityQuestion underWay;
 
         long firstSentNanos;
         long lastSentNanos;
@@ -64,6 +65,7 @@ final class AuditLog {
 
     private final ReplicaContext node;
     private final MetadataService metadata;
+    private final Questions questions;
     private final IntFunction<Result<AppendTarget>> open;
     private final Prng prng;
     private final Outbox actions;
@@ -80,9 +82,15 @@ final class AuditLog {
     /** The last refusal that was logged. */
     private @Nullable Reason creationRefusedAs;
 
-    AuditLog(ReplicaContext node, MetadataService metadata, IntFunction<Result<AppendTarget>> open, Prng prng) {
+    AuditLog(
+            ReplicaContext node,
+            MetadataService metadata,
+            Questions questions,
+            IntFunction<Result<AppendTarget>> open,
+            Prng prng) {
         this.node = node;
         this.metadata = metadata;
+        this.questions = questions;
         this.open = open;
         this.prng = prng;
         actions = new Outbox(node.self());
@@ -176,27 +184,26 @@ final class AuditLog {
         Outbox outbox = outboxes.get(partition);
         if (outbox.underWay == null && outbox.queue.size() > 0) {
             // The producer id 0 means "none".
-            long id = prng.nextLong() | 1;
-            outbox.underWay = new Errand(id, partition, outbox.queue.nextBatch(id));
+            outbox.underWay = new SecurityQuestion(partition, outbox.queue.nextBatch(prng.nextLong() | 1));
             outbox.firstSentNanos = now();
             outbox.lastSentNanos = now() - REPEAT_NANOS;
         }
-        Errand errand = outbox.underWay;
+        SecurityQuestion batch = outbox.underWay;
         Optional<TopicState> topic = topic();
-        if (errand != null && topic.isPresent() && now() - outbox.lastSentNanos >= REPEAT_NANOS) {
+        if (batch != null && topic.isPresent() && now() - outbox.lastSentNanos >= REPEAT_NANOS) {
             outbox.lastSentNanos = now();
             long groupId = topic.get().partitions().get(partition).groupId();
-            errand.sendToLeader(
-                    node,
+            questions.askLeader(
                     new GroupName(groupId, AuditEvent.TOPIC, partition),
-                    () -> store(errand, () -> onStored(errand)));
+                    batch,
+                    result -> result.ifOkOrElse(stored -> onStored(outbox, batch), repeatedAnyway -> {}));
         }
     }
 
     /** Appends the batch of any node, if this node leads its partition. */
-    void store(Errand errand, Runnable onStored) {
-        if (open.apply(errand.subject()) instanceof Result.Ok<AppendTarget> target) {
-            target.value().append(errand.content(), new AppendListener() {
+    void store(SecurityQuestion batch, Runnable onStored) {
+        if (open.apply(batch.subject()) instanceof Result.Ok<AppendTarget> target) {
+            target.value().append(batch.content(), new AppendListener() {
                 @Override
                 public void onCommitted(long baseOffset, long generation, boolean duplicate) {
                     node.loop().execute(onStored);
@@ -210,14 +217,12 @@ final class AuditLog {
         }
     }
 
-    void onStored(Errand stored) {
-        for (Outbox outbox : outboxes) {
-            Errand errand = outbox.underWay;
-            if (errand != null && errand.id() == stored.id()) {
-                outbox.underWay = null;
-                outbox.queue.removeBatch(node.time().millis());
-                ship(errand.subject());
-            }
+    private void onStored(Outbox outbox, SecurityQuestion batch) {
+        // Repetitions of a batch are answered too.
+        if (batch.equals(outbox.underWay)) {
+            outbox.underWay = null;
+            outbox.queue.removeBatch(node.time().millis());
+            ship(batch.subject());
         }
     }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.security.runtime;
 
+import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.metadata.Change;
 import io.quorate.node.cluster.metadata.MetadataCodec;
 import io.quorate.node.cluster.metadata.MetadataService;
@@ -11,7 +12,6 @@ import io.quorate.node.cluster.security.FirstAdministrator;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.UnreadableLogException;
-import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.raft.log.Payload;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -23,7 +23,7 @@ final class Founding {
     private static final Logger LOG = LoggerFactory.getLogger(Founding.class);
     private static final long FIRST_GROUP_ID = 1;
 
-    private final ReplicaContext node;
+    private final Questions questions;
     private final MetadataService metadata;
     private final Optional<FirstAdministrator> administrator;
     private final boolean founder;
@@ -32,12 +32,12 @@ final class Founding {
 
     /** @param founder whether this is the first start of a founding node */
     Founding(
-            ReplicaContext node,
+            Questions questions,
             MetadataService metadata,
             Optional<FirstAdministrator> administrator,
             boolean founder,
             Consumer<AuditEvent> audit) {
-        this.node = node;
+        this.questions = questions;
         this.metadata = metadata;
         this.administrator = administrator;
         this.founder = founder;
@@ -64,13 +64,16 @@ final class Founding {
             FirstAdministrator first = administrator.orElseThrow();
             AccessChange.Bootstrap bootstrap = new AccessChange.Bootstrap(first.user(), first.password(), closes());
             Payload command = MetadataCodec.encode(new MetadataCodec.Command(0, new Change.Access(bootstrap)));
-            new Errand(0, Errand.BOOTSTRAP, command).sendToLeader(node, GroupName.METADATA, () -> propose(bootstrap));
+            questions.askLeader(
+                    GroupName.METADATA,
+                    new SecurityQuestion(SecurityQuestion.FIRST_ADMINISTRATOR, command),
+                    unanswered -> {});
         }
     }
 
-    void onErrand(Errand errand) {
+    void onAsked(Payload command) {
         try {
-            if (MetadataCodec.decode(errand.content()).change() instanceof Change.Access access
+            if (MetadataCodec.decode(command).change() instanceof Change.Access access
                     && access.change() instanceof AccessChange.Bootstrap bootstrap) {
                 propose(bootstrap);
             }

@@ -5,6 +5,7 @@ import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessState;
@@ -55,15 +56,17 @@ public final class LocalSecurity implements Security {
     public SecurityDuties begin(
             ReplicaContext node,
             MetadataService metadata,
+            Questions questions,
             AccessHistory history,
             IntFunction<Result<AppendTarget>> openAudit,
             Prng prng) {
         duties = new SecurityDuties(
                 node,
                 metadata,
+                questions,
                 setup,
                 history,
-                new AuditLog(node, metadata, openAudit, prng),
+                new AuditLog(node, metadata, questions, openAudit, prng),
                 () -> listeners.forEach(LocalSecurity::callOut));
         return duties;
     }

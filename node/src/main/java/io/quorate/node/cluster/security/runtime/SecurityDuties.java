@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.security.runtime;
 
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.security.AccessChange;
@@ -11,9 +12,6 @@ import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.EventLoop;
-import io.quorate.node.seam.PeerMessage;
-import io.quorate.raft.log.NodeId;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -47,6 +45,7 @@ public final class SecurityDuties {
     SecurityDuties(
             ReplicaContext node,
             MetadataService metadata,
+            Questions questions,
             SecuritySetup setup,
             AccessHistory history,
             AuditLog audit,
@@ -57,10 +56,11 @@ public final class SecurityDuties {
         this.onChange = onChange;
         lease = new AccessLease(node.loop(), metadata.replica(), this::workSoon);
         founding = new Founding(
-                node, metadata, setup.firstAdministrator(), history == AccessHistory.FOUNDING, this::audit);
+                questions, metadata, setup.firstAdministrator(), history == AccessHistory.FOUNDING, this::audit);
         leased = state().isInUse();
         atStart = certaintyAtStart(setup, leased ? AccessHistory.USERS : history);
         toldCertainty = atStart;
+        questions.register(SecurityQuestion.KIND, SecurityQuestion::read, this::answer);
     }
 
     private static Certainty certaintyAtStart(SecuritySetup setup, AccessHistory history) {
@@ -140,21 +140,12 @@ public final class SecurityDuties {
         }
     }
 
-    /** Handles a message of another node's duties. Returns false if the message is of another kind. */
-    public boolean deliver(NodeId from, PeerMessage.Exchange message) {
-        Optional<Errand> errand = Errand.in(message);
-        if (errand.isEmpty()) {
-            return false;
-        }
-        if (errand.get().subject() == Errand.BOOTSTRAP) {
-            founding.onErrand(errand.get());
-        } else if (message instanceof PeerMessage.Answer) {
-            audit.onStored(errand.get());
+    private void answer(SecurityQuestion question, Consumer<Result<Integer>> answer) {
+        if (question.subject() == SecurityQuestion.FIRST_ADMINISTRATOR) {
+            founding.onAsked(question.content());
         } else {
-            audit.store(
-                    errand.get(), () -> node.transport().send(from, errand.get().done()));
+            audit.store(question, () -> answer.accept(new Result.Ok<>(question.subject())));
         }
-        return true;
     }
 
     /** Tries to store the waiting audit events before the node stops. */

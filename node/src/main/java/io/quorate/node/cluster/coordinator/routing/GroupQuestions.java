@@ -6,63 +6,28 @@ import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.api.GroupDescription.State;
 import io.quorate.node.api.GroupDescription.Summary;
 import io.quorate.node.api.Marks;
-import io.quorate.node.api.Result;
+import io.quorate.node.cluster.ask.Question;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 
-/**
- * A question to the node that leads a Raft group. Its bytes are a code and the components of its record. The bytes of
- * an answer are a flag, then the value or the refusal.
- *
- * @param <T> the value of the answer
- */
-sealed interface Inquiry<T> {
-    int CREATE_TOPIC = 1;
-    int LIST_GROUPS = 2;
-    int FIND_OFFSETS = 3;
-
-    /** Answers the questions. */
-    interface Desk {
-        void createTopic(Consumer<Result<Boolean>> answer);
-
-        void listGroups(int partition, Consumer<Result<List<Summary>>> answer);
-
-        void findOffsets(FindOffsets question, Consumer<Result<Map<Long, FoundOffset>>> answer);
-    }
-
-    void putTo(Desk desk, Consumer<Result<T>> answer);
-
-    void write(FieldWriter out);
-
-    void writeValue(FieldWriter out, T value);
-
-    T readValue(FieldReader in);
-
-    static Inquiry<?> read(FieldReader in) {
-        int code = in.integer();
-        return switch (code) {
-            case CREATE_TOPIC -> new CreateTopic();
-            case LIST_GROUPS -> new ListGroups(in.integer());
-            case FIND_OFFSETS -> new FindOffsets(in.flag(), in.list(() -> new Place(in.number(), in.number())));
-            default -> throw in.unreadable("code " + code);
-        };
-    }
+/** The questions that nodes ask each other about consumer groups. The fields of each are its record's components. */
+final class GroupQuestions {
+    private GroupQuestions() {}
 
     /** Asks the metadata leader to create the internal topic. */
-    record CreateTopic() implements Inquiry<Boolean> {
+    record CreateTopic() implements Question<Boolean> {
+        static final int KIND = 1;
+
         @Override
-        public void putTo(Desk desk, Consumer<Result<Boolean>> answer) {
-            desk.createTopic(answer);
+        public int kind() {
+            return KIND;
         }
 
         @Override
-        public void write(FieldWriter out) {
-            out.number(CREATE_TOPIC);
-        }
+        public void write(FieldWriter out) {}
 
         @Override
         public void writeValue(FieldWriter out, Boolean created) {
@@ -76,15 +41,21 @@ sealed interface Inquiry<T> {
     }
 
     /** Asks for the groups in one partition of the internal topic. */
-    record ListGroups(int partition) implements Inquiry<List<Summary>> {
+    record ListGroups(int partition) implements Question<List<Summary>> {
+        static final int KIND = 2;
+
+        static ListGroups read(FieldReader in) {
+            return new ListGroups(in.integer());
+        }
+
         @Override
-        public void putTo(Desk desk, Consumer<Result<List<Summary>>> answer) {
-            desk.listGroups(partition, answer);
+        public int kind() {
+            return KIND;
         }
 
         @Override
         public void write(FieldWriter out) {
-            out.number(LIST_GROUPS).number(partition);
+            out.number(partition);
         }
 
         @Override
@@ -125,15 +96,21 @@ sealed interface Inquiry<T> {
      *
      * @param confirmed whether a majority must confirm each leader, which wakes idle partitions
      */
-    record FindOffsets(boolean confirmed, List<Place> places) implements Inquiry<Map<Long, FoundOffset>> {
+    record FindOffsets(boolean confirmed, List<Place> places) implements Question<Map<Long, FoundOffset>> {
+        static final int KIND = 3;
+
+        static FindOffsets read(FieldReader in) {
+            return new FindOffsets(in.flag(), in.list(() -> new Place(in.number(), in.number())));
+        }
+
         @Override
-        public void putTo(Desk desk, Consumer<Result<Map<Long, FoundOffset>>> answer) {
-            desk.findOffsets(this, answer);
+        public int kind() {
+            return KIND;
         }
 
         @Override
         public void write(FieldWriter out) {
-            out.number(FIND_OFFSETS).flag(confirmed);
+            out.flag(confirmed);
             out.list(places, place -> out.number(place.partition()).number(place.timeMillis()));
         }
 

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.ask;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import io.quorate.node.api.Result;
+import io.quorate.node.replication.group.FieldReader;
+import io.quorate.node.replication.group.FieldWriter;
+import io.quorate.raft.log.Payload;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * A kind of question whose request and response are protobuf messages. Every new kind is one. Releases up to feature
+ * level 1 ignore a kind that they do not know, so ask it only once its feature is on.
+ *
+ * @param kind a number that no release has used for another kind
+ */
+public record ProtobufKind<Q extends MessageLite, R extends MessageLite>(
+        int kind, Parser<Q> requests, Parser<R> responses) {
+    public Question<R> question(Q request) {
+        return new Asked<>(this, request);
+    }
+
+    /** Lets this node answer questions of this kind. */
+    public void register(Questions questions, BiConsumer<Q, Consumer<Result<R>>> handler) {
+        questions.<R, Asked<Q, R>>add(
+                kind,
+                in -> new Asked<>(this, parse(requests, in)),
+                (asked, answer) -> handler.accept(asked.request(), answer));
+    }
+
+    private static <M> M parse(Parser<M> parser, FieldReader in) {
+        try {
+            return parser.parseFrom(in.rest().asReadOnlyBuffer());
+        } catch (InvalidProtocolBufferException malformed) {
+            throw in.unreadable("no valid protobuf message");
+        }
+    }
+
+    private record Asked<Q extends MessageLite, R extends MessageLite>(ProtobufKind<Q, R> of, Q request)
+            implements Question<R> {
+        @Override
+        public int kind() {
+            return of.kind();
+        }
+
+        @Override
+        public void write(FieldWriter out) {
+            out.fields(Payload.wrap(request.toByteArray()));
+        }
+
+        @Override
+        public void writeValue(FieldWriter out, R response) {
+            out.fields(Payload.wrap(response.toByteArray()));
+        }
+
+        @Override
+        public R readValue(FieldReader in) {
+            return parse(of.responses(), in);
+        }
+    }
+}
