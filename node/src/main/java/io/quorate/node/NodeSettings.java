@@ -59,45 +59,7 @@ public record NodeSettings(
     public static final long DEFAULT_MAX_UNREAD_BYTES = 128 << 20;
     public static final long DEFAULT_MAX_EVENT_BYTES = 4 << 20;
 
-    /** Creates settings with the defaults for consumer groups. */
-    public NodeSettings(
-            String clusterId,
-            NodeId nodeId,
-            SortedMap<NodeId, String> peerAddresses,
-            String clientAddress,
-            int tickMillis,
-            RaftConfig raft,
-            LogStoreConfig logStore,
-            DiskLimits disk,
-            int housekeepingMillis,
-            int maxBatchBytes,
-            long maxInflightBytes,
-            long maxTailBytes,
-            long maxEventBytes,
-            ScrubSettings scrub,
-            boolean joins,
-            FileRoom fileRoom) {
-        this(
-                clusterId,
-                nodeId,
-                peerAddresses,
-                clientAddress,
-                tickMillis,
-                raft,
-                logStore,
-                disk,
-                housekeepingMillis,
-                maxBatchBytes,
-                maxInflightBytes,
-                maxTailBytes,
-                maxEventBytes,
-                scrub,
-                joins,
-                fileRoom,
-                GroupSettings.DEFAULT);
-    }
-
-    /** Creates settings without a limit on open files. */
+    /** Creates settings without a limit on open files, and with the defaults for consumer groups. */
     public NodeSettings(
             String clusterId,
             NodeId nodeId,
@@ -130,7 +92,8 @@ public record NodeSettings(
                 maxEventBytes,
                 scrub,
                 joins,
-                FileRoom.UNLIMITED);
+                FileRoom.UNLIMITED,
+                GroupSettings.DEFAULT);
     }
 
     /** Creates settings for a founder, with the defaults for tails, events and scrubbing. */
@@ -178,19 +141,24 @@ public record NodeSettings(
     }
 
     public NodeSettings with(FileRoom room) {
-        return with(room, groups);
+        return with(peerAddresses, clientAddress, room, groups);
     }
 
     public NodeSettings with(GroupSettings otherGroups) {
-        return with(fileRoom, otherGroups);
+        return with(peerAddresses, clientAddress, fileRoom, otherGroups);
     }
 
-    private NodeSettings with(FileRoom room, GroupSettings otherGroups) {
+    public NodeSettings withAddresses(SortedMap<NodeId, String> peers, String client) {
+        return with(peers, client, fileRoom, groups);
+    }
+
+    private NodeSettings with(
+            SortedMap<NodeId, String> peers, String client, FileRoom room, GroupSettings otherGroups) {
         return new NodeSettings(
                 clusterId,
                 nodeId,
-                peerAddresses,
-                clientAddress,
+                peers,
+                client,
                 tickMillis,
                 raft,
                 logStore,

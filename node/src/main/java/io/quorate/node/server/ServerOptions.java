@@ -171,23 +171,7 @@ public record ServerOptions(
     NodeSettings settingsWith(int clientPort, int peerPort) {
         SortedMap<NodeId, String> peers = new TreeMap<>(settings.peerAddresses());
         peers.computeIfPresent(settings.nodeId(), (self, address) -> withActualPort(address, peerPort));
-        return new NodeSettings(
-                settings.clusterId(),
-                settings.nodeId(),
-                peers,
-                withActualPort(settings.clientAddress(), clientPort),
-                settings.tickMillis(),
-                settings.raft(),
-                settings.logStore(),
-                settings.disk(),
-                settings.housekeepingMillis(),
-                settings.maxBatchBytes(),
-                settings.maxInflightBytes(),
-                settings.maxTailBytes(),
-                settings.maxEventBytes(),
-                settings.scrub(),
-                settings.joins(),
-                settings.fileRoom());
+        return settings.withAddresses(peers, withActualPort(settings.clientAddress(), clientPort));
     }
 
     private static String withActualPort(String address, int port) {

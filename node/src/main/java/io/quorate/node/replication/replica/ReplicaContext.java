@@ -53,43 +53,6 @@ public record ReplicaContext(
         ReplicaObserver observer,
         Features features,
         ReadTurns readTurns) {
-    /** A context without features and with the reader limit for batches of 1 MiB, for tests. */
-    public ReplicaContext(
-            NodeId self,
-            GuardedLoop loop,
-            ClusterClock time,
-            RaftConfig raft,
-            TurnScheduler turns,
-            DiskWatch disk,
-            Transport transport,
-            Executor readExecutor,
-            Executor backgroundExecutor,
-            LeaderLocator locator,
-            InflightBudget budget,
-            TailBudget tails,
-            SnapshotBudget snapshots,
-            RepairDesk.Maker repairs,
-            ReplicaObserver observer) {
-        this(
-                self,
-                loop,
-                time,
-                raft,
-                turns,
-                disk,
-                transport,
-                readExecutor,
-                backgroundExecutor,
-                locator,
-                budget,
-                tails,
-                snapshots,
-                repairs,
-                observer,
-                Features.NONE,
-                new ReadTurns(1 << 20));
-    }
-
     /** A copy for one replica. Its loop reports bugs to {@code onBug} instead of stopping the node. */
     ReplicaContext ofReplica(Consumer<Throwable> onBug) {
         return new ReplicaContext(

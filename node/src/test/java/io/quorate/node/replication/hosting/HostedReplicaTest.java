@@ -13,6 +13,8 @@ import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.feature.Features;
+import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.ReplicaObserver;
@@ -66,7 +68,9 @@ class HostedReplicaTest {
             null,
             null,
             null,
-            ReplicaObserver.NONE);
+            ReplicaObserver.NONE,
+            Features.NONE,
+            new ReadTurns(1 << 20));
 
     private final LocalReplicas replicas =
             new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1), (name, log, cores) -> {

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.feature.Features;
+import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.ReplicaObserver;
@@ -60,7 +62,9 @@ class LocalReplicasTest {
             null,
             null,
             null,
-            ReplicaObserver.NONE);
+            ReplicaObserver.NONE,
+            Features.NONE,
+            new ReadTurns(1 << 20));
 
     private final LocalReplicas replicas =
             new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1), (name, log, cores) -> {

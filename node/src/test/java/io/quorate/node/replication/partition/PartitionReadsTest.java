@@ -14,8 +14,10 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.DiskLimits;
 import io.quorate.node.replication.disk.DiskSpace;
+import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
@@ -113,7 +115,9 @@ class PartitionReadsTest {
                 new TailBudget(1000),
                 new SnapshotBudget(),
                 (shared, replica) -> null,
-                ReplicaObserver.NONE);
+                ReplicaObserver.NONE,
+                Features.NONE,
+                new ReadTurns(1 << 20));
         LogStore store =
                 LogStore.inMemory(disk, DATA, new StoreIdentity("test", 1, 7), new LogStoreConfig(4096, 0, 256, false));
         Membership members = new Membership(List.of(SELF, new NodeId(2), new NodeId(3)));
