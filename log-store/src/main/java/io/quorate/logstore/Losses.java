@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.logstore;
 
+import io.quorate.logstore.internal.journal.YoungEntries;
 import io.quorate.logstore.internal.log.KnownDamage;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
+import java.util.AbstractList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Gives up damaged entries that no replica has any more. Every intact entry stays, in the segments or in the journal.
@@ -22,15 +26,48 @@ public final class Losses {
     }
 
     /**
-     * Replaces the entries of the first damage with substitutes, so that their offsets are not used again. Of
-     * open-ended damage, it drops the entries whose offsets neither a header nor the journal tells.
+     * Replaces the entries of the first damage with substitutes, so that their offsets are not used again. If
+     * open-ended damage may hide entries, substitutes also take the rest of the offsets that the log has reserved.
      *
      * @param substitute returns an entry with the id and the offsets of the lost one
      * @return the entries that were replaced
      */
     public List<LostEntry> giveUp(Function<LostEntry, LogEntry> substitute) {
         Damage found = damage.orThrow();
-        if (found.isOpenEnded() && !repairs.hasYoungEntries()) {
+        List<LostEntry> lost = found.isOpenEnded() ? repairs.possiblyLostEntries() : List.of();
+        if (lost.isEmpty()) {
+            return giveUpKnown(substitute);
+        }
+        TreeMap<Long, Supplier<LogEntry>> byIndex = new TreeMap<>();
+        repairs.young().from(found.firstIndex()).forEach(kept -> byIndex.put(kept.index(), () -> kept));
+        lost.forEach(entry -> byIndex.put(entry.id().index(), () -> substitute.apply(entry)));
+        // One step, because a log that is whole again would not remember that it must skip offsets.
+        repairs.repairPart(madeOnDemand(List.copyOf(byIndex.values())), found.firstIndex());
+        return lost;
+    }
+
+    /** The substitutes for a lost segment may not fit into memory at once. */
+    private static List<LogEntry> madeOnDemand(List<Supplier<LogEntry>> entries) {
+        return new AbstractList<>() {
+            @Override
+            public LogEntry get(int at) {
+                return entries.get(at).get();
+            }
+
+            @Override
+            public int size() {
+                return entries.size();
+            }
+        };
+    }
+
+    /**
+     * Like {@link #giveUp}, for a log without records. Of open-ended damage, it drops the entries that neither a header
+     * nor the journal tells.
+     */
+    public List<LostEntry> giveUpKnown(Function<LostEntry, LogEntry> substitute) {
+        Damage found = damage.orThrow();
+        if (found.isOpenEnded() && repairs.young().isEmpty()) {
             return giveUpLast(found, substitute);
         }
         if (found.isOpenEnded()) {
@@ -59,6 +96,12 @@ public final class Losses {
 
     private boolean isDamagedFrom(long index) {
         return damage.first().filter(found -> found.firstIndex() == index).isPresent();
+    }
+
+    /** The index after the last young entry; 0 if there is none. These entries outlive any damage. */
+    public long youngEnd() {
+        YoungEntries young = repairs.young();
+        return young.isEmpty() ? 0 : young.last().index() + 1;
     }
 
     /**

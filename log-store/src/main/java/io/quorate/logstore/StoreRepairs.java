@@ -5,6 +5,7 @@ import io.quorate.logstore.StoreFiles.Open;
 import io.quorate.logstore.internal.format.SegmentHeader;
 import io.quorate.logstore.internal.journal.YoungEntries;
 import io.quorate.logstore.internal.log.KnownDamage;
+import io.quorate.logstore.internal.recovery.LostEntries;
 import io.quorate.logstore.internal.recovery.Repair;
 import io.quorate.logstore.io.NoHandleException;
 import io.quorate.raft.log.EntryId;
@@ -60,11 +61,24 @@ final class StoreRepairs {
 
     /** Like {@link #lostEntries}, but of open-ended damage it lists the part that is known. */
     List<LostEntry> knownLostEntries() {
+        return list(LostEntries::known);
+    }
+
+    /** See {@link LostEntries#possible}. */
+    List<LostEntry> possiblyLostEntries() {
+        return list(LostEntries::possible);
+    }
+
+    private interface Listing {
+        List<LostEntry> of(Repair log, Damage damage, YoungEntries young) throws IOException;
+    }
+
+    private List<LostEntry> list(Listing listing) {
         List<LostEntry> lost = new ArrayList<>();
         files.run("list the lost entries", now -> {
             Damage found = damage.orThrow();
             try {
-                lost.addAll(files.repairOf(now).lost(found, files.journaled().young()));
+                lost.addAll(listing.of(files.repairOf(now), found, young()));
             } catch (CorruptLogException earlier) {
                 throw refusalFor(earlier, now, found);
             }
@@ -86,8 +100,8 @@ final class StoreRepairs {
         });
     }
 
-    boolean hasYoungEntries() {
-        return !files.journaled().young().isEmpty();
+    YoungEntries young() {
+        return files.journaled().young();
     }
 
     /** See {@link Losses#giveUpEnd}. */

@@ -87,6 +87,10 @@ final class StoreWrites {
         // Taken before the decisions are forced: the writing thread may add a term and its entries at any time.
         List<LogEntry> young = journaled.young().from(now.end().last().index() + 1);
         journaled.forceDecisions();
+        List<LogEntry> latest = entries.isEmpty() ? young : entries;
+        if (!latest.isEmpty()) {
+            now.hardState().reserve(latest.get(latest.size() - 1).nextOffset());
+        }
         now.hardState().forceState();
         try {
             // Two appends, because a refused one is cut off again, and other threads may be reading the young entries.

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.RandomLog.Frame;
-import io.quorate.logstore.internal.format.FrameFormat;
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.NioDisk;
 import io.quorate.logstore.io.Volumes;
@@ -16,6 +15,7 @@ import io.quorate.logstore.io.Volumes.Volume;
 import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.raft.Prng;
+import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Disks fail in sectors and extents. {@code -Dextents.scale=50} runs fifty times as many seeds. */
 @DisplayName("A log of random sizes, on the simulated disk and on real file systems,")
@@ -168,7 +169,7 @@ class ExtentDamageTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("places")
-    @DisplayName("keeps every intact entry and every known offset when rotten extents are given up")
+    @DisplayName("keeps every intact entry and uses no offset again when rotten extents are given up")
     void givenUp(Place place) throws IOException {
         forEachSeed(place, (log, random) -> {
             List<Frame> frames = log.frames();
@@ -208,20 +209,16 @@ class ExtentDamageTest {
 
     private static void assertKept(RandomLog log, List<Frame> frames, List<Extent> extents, List<LogEntry> left) {
         List<LogEntry> intact = new ArrayList<>(log.entries);
-        long knownOffsets = 0;
         for (Frame frame : frames) {
             if (extents.stream().anyMatch(extent -> extent.hits(frame, frame.to() - frame.from()))) {
                 intact.remove(frame.entry());
-            }
-            if (log.youngCount() > 0
-                    || extents.stream().noneMatch(extent -> extent.hits(frame, FrameFormat.HEADER_BYTES))) {
-                knownOffsets = frame.entry().nextOffset();
             }
         }
         intact.removeAll(left);
         assertEquals(List.of(), intact, "intact entries are gone");
         long nextOffset = left.isEmpty() ? 0 : left.get(left.size() - 1).nextOffset();
-        assertTrue(nextOffset >= knownOffsets, "offset " + nextOffset + " would be used again");
+        long used = log.entries.get(log.entries.size() - 1).nextOffset();
+        assertTrue(nextOffset >= used, "offset " + nextOffset + " would be used again");
         log.assertIntactAfterRestart(left);
     }
 
@@ -287,7 +284,53 @@ class ExtentDamageTest {
             assertEquals(log.entries.subList(2, 13), giveUp(log).subList(2, 13));
         }
         try (RandomLog log = aheadOfJournal(2, 4096, GARBAGE)) {
-            assertEquals(log.entries.subList(0, 12), giveUp(log));
+            List<LogEntry> left = giveUp(log);
+            assertEquals(log.entries.subList(0, 12), left.subList(0, 12));
+            assertTrue(left.get(left.size() - 1).nextOffset()
+                    >= log.entries.get(12).nextOffset());
+        }
+    }
+
+    @ParameterizedTest(name = "batches of {0} records")
+    @ValueSource(ints = {1, 40_000, 3_000_000})
+    @DisplayName("uses no offset again if the end of a killed log is gone, however many records its bytes held")
+    void destroyedEnd(int records) throws IOException {
+        SimulatedDisk disk = new SimulatedDisk(0);
+        RandomLog log = withJournal(disk);
+        for (int index = 1; index <= 4; index++) {
+            long offset = (index - 1L) * records;
+            log.entries.add(new LogEntry(
+                    new EntryId(1, index), EntryType.RECORDS, offset, records, index, Payload.utf8("compressed")));
+            log.store().append(log.entries.subList(index - 1, index));
+            log.store().force();
+        }
+        Frame second = log.frames().get(1);
+        log.continueOn(disk.reopen());
+        log.overwrite(second.file(), second.from(), second.from() + SECTOR, GARBAGE);
+        log.open();
+
+        List<LogEntry> left = giveUp(log);
+
+        assertEquals(log.entries.get(0), left.get(0));
+        long skipped = left.get(left.size() - 1).nextOffset() - 4L * records;
+        assertTrue(skipped >= 0 && skipped <= 1_000_000, skipped + " offsets are skipped");
+        log.assertIntactAfterRestart(left);
+    }
+
+    @Test
+    @DisplayName("skips no offset if only the payload of its last entry is damaged")
+    void lastPayload() throws IOException {
+        try (RandomLog log = withJournal(new SimulatedDisk(0))) {
+            log.append(8);
+            log.store().force();
+            Frame last = log.frames().get(0);
+            log.close();
+            log.overwrite(last.file(), last.to() - 8, last.to(), GARBAGE);
+            log.open();
+
+            assertEquals(
+                    List.of(last.entry().nextOffset()),
+                    giveUp(log).stream().map(LogEntry::nextOffset).toList());
         }
     }
 

@@ -29,6 +29,7 @@ import picocli.CommandLine.Parameters;
         header = "Give up records that are damaged on all replicas of a partition, for good.",
         description = {
             "All other records are kept. Each lost record keeps its offset, and becomes an empty one with the header quorate.lost.",
+            "If the end of the log is destroyed, such records also take all offsets that it may have had.",
             "Refused as long as another replica may still have the records."
         })
 final class AcceptLossVerb extends ClientVerb {
@@ -93,7 +94,7 @@ final class AcceptLossVerb extends ClientVerb {
         return lost.getFirstOffset() == lost.getNextOffset()
                 ? partition + " continues; on this replica it ends before offset " + lost.getNextOffset()
                 : partition + " continues without the records " + lost.getFirstOffset() + " to "
-                        + (lost.getNextOffset() - 1);
+                        + (lost.getNextOffset() - 1) + ", except those that are intact";
     }
 
     private static List<NodeView> damaged(ClusterSnapshot cluster, GroupView partition) {

@@ -255,10 +255,17 @@ public sealed interface PeerMessage {
      * @param committed the last entry that the sender knows to be committed; {@link EntryId#NONE} if there is none
      * @param firstIndex the first index in the sender's log
      * @param intactEnd the index after the sender's last intact entry if its log is damaged too; otherwise 0
+     * @param youngEnd the index after the last young entry of a damaged log; 0 if there is none
      * @param entries the requested entries from the first one on, as far as they are committed and fit
      */
     record RepairReply(
-            long groupId, long round, EntryId committed, long firstIndex, long intactEnd, List<LogEntry> entries)
+            long groupId,
+            long round,
+            EntryId committed,
+            long firstIndex,
+            long intactEnd,
+            long youngEnd,
+            List<LogEntry> entries)
             implements Repair {
         public RepairReply {
             entries = List.copyOf(entries);

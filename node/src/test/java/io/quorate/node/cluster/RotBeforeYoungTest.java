@@ -3,6 +3,7 @@ package io.quorate.node.cluster;
 
 import static io.quorate.node.cluster.VirtualCluster.marks;
 import static io.quorate.node.cluster.VirtualCluster.plain;
+import static io.quorate.node.cluster.VirtualCluster.refusalOf;
 import static io.quorate.node.cluster.VirtualCluster.valueOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -27,15 +28,18 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@DisplayName("When the end of a segment rots and young entries follow it, accepting the loss")
+@DisplayName("When the end of a segment rots, accepting the loss")
 class RotBeforeYoungTest {
     private static final Path ROOT = Path.of("/data");
     private static final Path SEGMENT = ROOT.resolve("groups/1/00000000000000000001.log");
     private static final int SETTLED = 3;
     private static final int RECORDS = 13;
+    /** The offsets that a new log reserves. */
+    private static final int RESERVED = 100_000;
 
     private VirtualCluster cluster;
     private TopicPartition orders;
@@ -57,6 +61,8 @@ class RotBeforeYoungTest {
             cluster.append(orders, plain("record " + i));
             cluster.run(100);
         }
+        String settled = new String(cluster.node(1).disk().contents(SEGMENT), StandardCharsets.ISO_8859_1);
+        assertTrue(settled.contains("record 2") && !settled.contains("record 3"), "only the first ones are settled");
         return read(cluster.node(1));
     }
 
@@ -76,41 +82,43 @@ class RotBeforeYoungTest {
         cluster.await(
                 node.id() + " serves all offsets",
                 () -> VirtualCluster.localTail(node, orders) instanceof Result.Ok
-                        && marks(node, orders).highWatermark() == RECORDS);
+                        && marks(node, orders).highWatermark() >= RECORDS);
         ReadSpec all =
                 new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, ReadConsistency.LOCAL);
         return cluster.read(node, orders, all).entries;
     }
 
-    /** Overwrites the segment from within record 1 on, for 16 sectors. */
-    private static void rot(VirtualNode node, int value) {
+    /** Overwrites the segment from within a record on, for 16 sectors. */
+    private static void rot(VirtualNode node, int record, int value) {
         byte[] bytes = node.disk().contents(SEGMENT);
-        String text = new String(bytes, StandardCharsets.ISO_8859_1);
-        assertTrue(text.contains("record 2") && !text.contains("record 3"), "only the first records are settled");
-        int from = text.indexOf("record 1");
+        int from = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("record " + record);
         bytes = Arrays.copyOf(bytes, Math.max(bytes.length, from + 8192));
         Arrays.fill(bytes, from, from + 8192, (byte) value);
         node.disk().plant(SEGMENT, bytes);
     }
 
     private LostRecords acceptLoss(VirtualNode node, Integer... gone) {
+        return valueOf(ask(node, gone));
+    }
+
+    private Result<LostRecords> ask(VirtualNode node, Integer... gone) {
         cluster.run(20_000);
         List<Result<LostRecords>> answers = new ArrayList<>();
         node.api().acceptLoss(orders, Set.of(gone), answers::add);
         cluster.await("an answer", () -> !answers.isEmpty());
-        return valueOf(answers.get(0));
+        return answers.get(0);
     }
 
     @ParameterizedTest(name = "{0} replicas")
     @ValueSource(ints = {1, 3})
-    @DisplayName("gives up only the damaged records, and uses no offset again")
+    @DisplayName("keeps the young entries, and skips the offsets that the damage may hide")
     void onAllReplicas(int nodes) {
         List<LogEntry> before = fill(nodes);
         cluster.all().forEach(VirtualNode::kill);
-        cluster.all().forEach(node -> rot(node, 0xAA));
+        cluster.all().forEach(node -> rot(node, 1, 0xAA));
         cluster.all().forEach(VirtualNode::start);
 
-        assertEquals(new LostRecords(1, SETTLED), acceptLoss(cluster.node(1)));
+        assertEquals(new LostRecords(1, RESERVED), acceptLoss(cluster.node(1)));
         if (nodes > 1) {
             acceptLoss(cluster.node(2));
         }
@@ -121,7 +129,53 @@ class RotBeforeYoungTest {
             assertTrue(after.subList(1, SETTLED).stream().allMatch(LossMarker::isOne));
             assertEquals(before.subList(SETTLED, RECORDS), after.subList(SETTLED, RECORDS));
         }
-        assertEquals(RECORDS, cluster.append(orders, plain("more")).baseOffset);
+        assertEquals(RESERVED, cluster.append(orders, plain("more")).baseOffset);
+    }
+
+    @ParameterizedTest(name = "{0} replicas")
+    @ValueSource(ints = {1, 3})
+    @DisplayName("uses no offset again if no header and no young entry tells the end")
+    void withoutYoung(int nodes) {
+        List<LogEntry> before = fill(nodes);
+        cluster.all().forEach(RotBeforeYoungTest::restartSettled);
+        cluster.all().forEach(VirtualNode::kill);
+        cluster.all().forEach(node -> rot(node, 5, 0xAA));
+        cluster.all().forEach(VirtualNode::start);
+
+        assertEquals(new LostRecords(5, RESERVED), acceptLoss(cluster.node(1)));
+        if (nodes > 1) {
+            acceptLoss(cluster.node(2));
+        }
+
+        for (VirtualNode node : cluster.all()) {
+            List<LogEntry> after = read(node);
+            assertEquals(before.subList(0, 5), after.subList(0, 5));
+            assertTrue(after.subList(5, after.size()).stream().allMatch(LossMarker::isOne));
+        }
+        assertEquals(RESERVED, cluster.append(orders, plain("more")).baseOffset);
+    }
+
+    @Test
+    @DisplayName("starts on the replica whose young entries reach furthest, although its damage starts earliest")
+    void youngGoFirst() {
+        List<LogEntry> before = fill(3);
+        cluster.node(3).kill();
+        rot(cluster.node(3), 1, 0xAA);
+        for (VirtualNode node : List.of(cluster.node(1), cluster.node(2))) {
+            restartSettled(node);
+            node.kill();
+            rot(node, 2, 0xAA);
+        }
+        cluster.all().forEach(VirtualNode::start);
+
+        String refusal = refusalOf(ask(cluster.node(1))).message();
+        acceptLoss(cluster.node(3));
+        acceptLoss(cluster.node(1));
+
+        assertTrue(refusal.contains("node 3 has entries up to"), refusal);
+        for (VirtualNode node : cluster.all()) {
+            assertTrue(read(node).containsAll(before.subList(SETTLED, RECORDS)));
+        }
     }
 
     @ParameterizedTest(name = "bytes of {0}")
@@ -130,7 +184,7 @@ class RotBeforeYoungTest {
     void withWholePeer(int value) {
         List<LogEntry> before = fill(3);
         cluster.all().forEach(VirtualNode::kill);
-        rot(cluster.node(1), value);
+        rot(cluster.node(1), 1, value);
         cluster.node(1).start();
         cluster.node(2).start();
 

@@ -31,7 +31,8 @@ import java.util.function.UnaryOperator;
  *  72   8  index up to which the log was durable
  *  80   8  first index of the log that is replacing this one, or 0; see {@link Marks}
  *  88   8  first index that a running cut removes, or 0
- *  96      zeros
+ *  96   8  end of the reserved offsets, or 0; see {@link #reserve}
+ * 104      zeros
  * 508   4  CRC32C of the slot
  * </pre>
  *
@@ -56,11 +57,20 @@ public final class HardStateFile implements AutoCloseable {
     public static final int SLOT_DISTANCE_BYTES = 4096;
     static final long MAGIC = 0x515254484152440AL;
 
+    /** Every log has reserved these offsets from its start, so that a small log never writes a reservation. */
+    private static final long FIRST_OFFSETS = 100_000;
+
+    /** More would make the forces rarer, and the gap after a loss larger. */
+    private static final long RESERVED_AHEAD = 1_000_000;
+
     private final Path path;
     private final DiskFile file;
     private final StoreIdentity identity;
     private HardState state;
     private Marks marks;
+    /** Volatile, because each append reads it and must not wait for a force of the marks. */
+    private volatile long reservedEnd;
+
     private long sequence;
     private boolean dirty;
     /** True while a new term or vote waits to be forced. Set by the writing thread. */
@@ -75,13 +85,14 @@ public final class HardStateFile implements AutoCloseable {
         this.identity = identity;
         this.state = newest.state();
         this.marks = newest.marks();
+        this.reservedEnd = newest.reservedEnd();
         this.sequence = newest.sequence();
         this.newestSlot = newestSlot;
         this.dirty = needsRepair;
     }
 
     /** The contents of one intact copy. */
-    public record Slot(long sequence, HardState state, Marks marks) {}
+    public record Slot(long sequence, HardState state, Marks marks, long reservedEnd) {}
 
     /**
      * The minimum that the log on this disk must contain.
@@ -198,7 +209,7 @@ public final class HardStateFile implements AutoCloseable {
     public static HardStateFile create(Disk disk, Path directory, StoreIdentity identity) throws IOException {
         Path path = directory.resolve(NAME);
         Path temporary = DurableFile.temporaryOf(path);
-        Slot initial = new Slot(1, HardState.INITIAL, Marks.INITIAL);
+        Slot initial = new Slot(1, HardState.INITIAL, Marks.INITIAL, 0);
         DurableFile.write(disk, temporary, file -> {
             file.write(encode(initial, identity), 0);
             file.write(encode(initial, identity), SLOT_DISTANCE_BYTES);
@@ -280,7 +291,7 @@ public final class HardStateFile implements AutoCloseable {
                     slot.getLong(40), votedFor == 0 ? Optional.empty() : Optional.of(new NodeId(votedFor)));
             Marks marks =
                     new Marks(slot.getLong(56), slot.getLong(64), slot.getLong(72), slot.getLong(80), slot.getLong(88));
-            return Optional.of(new Slot(slot.getLong(32), state, marks));
+            return Optional.of(new Slot(slot.getLong(32), state, marks, slot.getLong(96)));
         } catch (IllegalArgumentException e) {
             throw new CorruptLogException(path, position, 0, "impossible " + e.getMessage());
         }
@@ -297,7 +308,8 @@ public final class HardStateFile implements AutoCloseable {
                 .putLong(64, slot.marks().lastSegment())
                 .putLong(72, slot.marks().durableIndex())
                 .putLong(80, slot.marks().resetTo())
-                .putLong(88, slot.marks().cuttingFrom());
+                .putLong(88, slot.marks().cuttingFrom())
+                .putLong(96, slot.reservedEnd());
         Headers.seal(bytes);
         return ByteBuffer.allocate(SLOT_DISTANCE_BYTES).put(bytes.rewind()).rewind();
     }
@@ -356,6 +368,31 @@ public final class HardStateFile implements AutoCloseable {
         mark(old -> old.durableTo(durableIndex));
     }
 
+    /**
+     * Durably reserves the offsets before {@code nextOffset}. Call it before their records are written to a segment. If
+     * damage destroys the end of the log, nothing else bounds the offsets that were used: a few compressed bytes may
+     * have held any number of records. One thread at a time.
+     */
+    public void reserve(long nextOffset) throws IOException {
+        long end = reservedEnd(nextOffset);
+        if (end > Math.max(FIRST_OFFSETS, reservedEnd)) {
+            synchronized (this) {
+                reservedEnd = end;
+                dirty = true;
+                force();
+            }
+        }
+    }
+
+    /**
+     * The end of the reserved offsets of a log that reaches at least to {@code nextOffset}. It is a guess if an earlier
+     * release has written beyond the reservation.
+     */
+    public long reservedEnd(long nextOffset) {
+        long end = Math.max(FIRST_OFFSETS, reservedEnd);
+        return nextOffset <= end ? end : nextOffset + RESERVED_AHEAD;
+    }
+
     /** Terms only rise, and a member votes at most once in a term. */
     public static boolean isLater(HardState one, HardState other) {
         return one.term() != other.term()
@@ -386,7 +423,7 @@ public final class HardStateFile implements AutoCloseable {
     }
 
     private void forceSlot(int slot) throws IOException {
-        file.write(encode(new Slot(sequence, state, marks), identity), (long) slot * SLOT_DISTANCE_BYTES);
+        file.write(encode(new Slot(sequence, state, marks, reservedEnd), identity), (long) slot * SLOT_DISTANCE_BYTES);
         file.force();
     }
 

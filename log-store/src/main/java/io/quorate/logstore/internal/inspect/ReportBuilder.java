@@ -88,7 +88,8 @@ public final class ReportBuilder {
                 .map(log -> new HardStateFile.Slot(
                         slot.sequence(),
                         HardStateFile.isLater(log.state(), slot.state()) ? log.state() : slot.state(),
-                        slot.marks().durableTo(log.young().settled().index())))
+                        slot.marks().durableTo(log.young().settled().index()),
+                        slot.reservedEnd()))
                 .orElse(slot);
     }
 

@@ -6,8 +6,13 @@ import io.quorate.logstore.Damage;
 import io.quorate.logstore.LostEntry;
 import io.quorate.logstore.internal.format.FrameFormat;
 import io.quorate.logstore.internal.format.FrameReader;
+import io.quorate.logstore.internal.format.HardStateFile;
+import io.quorate.logstore.internal.format.Segment;
 import io.quorate.logstore.internal.format.SegmentHeader;
+import io.quorate.logstore.internal.format.SegmentList;
+import io.quorate.logstore.internal.format.SegmentScan;
 import io.quorate.logstore.internal.journal.YoungEntries;
+import io.quorate.logstore.io.DiskFile;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
@@ -16,7 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Reconstructs the ids and offsets of damaged entries from their remaining headers and their neighbours. */
-final class LostEntries {
+public final class LostEntries {
     /** A lost extent may have had many records. Their substitutes must fit into entries that can be sent and read. */
     private static final int RECORDS_PER_ENTRY = 10_000;
 
@@ -32,6 +37,52 @@ final class LostEntries {
     private long nextOffset;
     private long timestampMillis;
 
+    private interface Listing {
+        List<LostEntry> list(LostEntries lost, Segment segment) throws IOException;
+    }
+
+    /**
+     * The damaged entries of which {@code young} has no copy. Of open-ended damage, only the first can be known.
+     *
+     * @throws IllegalArgumentException if their offsets are unknown
+     * @throws CorruptLogException if earlier damage is found
+     */
+    public static List<LostEntry> known(Repair log, Damage damage, YoungEntries young) throws IOException {
+        SegmentList segments = log.segments();
+        return read(log, damage, (lost, segment) -> {
+            SegmentHeader end = segments.isSealed(segment)
+                    ? segments.get(segments.ofIndex(damage.firstIndex()) + 1).header()
+                    : new SegmentHeader(
+                            segment.extent().last(), segment.extent().nextOffset());
+            return damage.isOpenEnded() ? lost.withHeader() : lost.upTo(end, young);
+        });
+    }
+
+    /**
+     * Like {@link #known}, for open-ended damage that may hide entries. The list goes on to the end of the reserved
+     * offsets. It is empty if the damage hides nothing.
+     */
+    public static List<LostEntry> possible(Repair log, Damage damage, YoungEntries young) throws IOException {
+        return read(
+                log, damage, (lost, segment) -> lost.mayHideEntries(log) ? lost.upToReserved(log, young) : List.of());
+    }
+
+    private static List<LostEntry> read(Repair log, Damage damage, Listing listing) throws IOException {
+        Segment segment = log.segments().get(log.segments().ofIndex(damage.firstIndex()));
+        if (segment.baseIndex() > damage.firstIndex()) {
+            throw new IllegalArgumentException("the number of lost entries is unknown: " + damage.found());
+        }
+        try (DiskFile file = log.disk().open(segment.path())) {
+            long size = file.size();
+            FrameReader reader = SegmentScan.reader(segment.path(), file, segment.seed(), size);
+            // Entries that are missing between two segments follow the end of the first one.
+            long position = Repair.isIn(segment, damage)
+                    ? damage.position()
+                    : segment.extent().end();
+            return listing.list(new LostEntries(reader, segment.header(), damage, position, size), segment);
+        }
+    }
+
     /**
      * Reads the segment up to the damage.
      *
@@ -39,7 +90,8 @@ final class LostEntries {
      * @param start the position after the intact frames
      * @throws CorruptLogException if there is earlier damage
      */
-    LostEntries(FrameReader reader, SegmentHeader header, Damage damage, long start, long size) throws IOException {
+    private LostEntries(FrameReader reader, SegmentHeader header, Damage damage, long start, long size)
+            throws IOException {
         this.reader = reader;
         this.damage = damage;
         this.start = start;
@@ -55,7 +107,7 @@ final class LostEntries {
     }
 
     /** Lists the first entry of open-ended damage, if its header is intact. No later one is known. */
-    List<LostEntry> withHeader() throws IOException {
+    private List<LostEntry> withHeader() throws IOException {
         boolean hasHeader = reader.look(start, size) == FrameReader.Look.DAMAGED
                 && reader.header().index() == damage.firstIndex()
                 && reader.header().baseOffset() == nextOffset;
@@ -68,18 +120,48 @@ final class LostEntries {
      * @param segmentEnd the last entry of the segment, and the offset after it
      * @throws IllegalArgumentException if nothing tells where their offsets end
      */
-    List<LostEntry> upTo(SegmentHeader segmentEnd, YoungEntries young) throws IOException {
-        long at = start;
-        if (!young.isEmpty() && young.settled().index() < damage.lastIndex()) {
-            at = findUpTo(
-                    at, new SegmentHeader(young.settled(), young.all().get(0).baseOffset()));
-            for (LogEntry kept : young.from(last.index() + 1)) {
-                last = kept.id();
-                nextOffset = kept.nextOffset();
-                timestampMillis = kept.timestampMillis();
-            }
+    private List<LostEntry> upTo(SegmentHeader segmentEnd, YoungEntries young) throws IOException {
+        findUpTo(
+                !young.isEmpty() && young.settled().index() < damage.lastIndex() ? passYoung(young) : start,
+                segmentEnd);
+        return lost;
+    }
+
+    /** Adds the damaged entries before the young ones, and goes on behind these. Returns like {@link #findUpTo}. */
+    private long passYoung(YoungEntries young) throws IOException {
+        long at = findUpTo(
+                start, new SegmentHeader(young.settled(), young.all().get(0).baseOffset()));
+        for (LogEntry kept : young.from(last.index() + 1)) {
+            last = kept.id();
+            nextOffset = kept.nextOffset();
+            timestampMillis = kept.timestampMillis();
         }
-        findUpTo(at, segmentEnd);
+        return at;
+    }
+
+    /** False if the log never had a term, or if one entry with an intact header ends it by the rules of a start. */
+    private boolean mayHideEntries(Repair log) throws IOException {
+        HardStateFile.Marks marks = log.hardState().marks();
+        return log.hardState().state().term() > 0
+                && (withHeader().isEmpty()
+                        || marks.durableIndex() > damage.firstIndex()
+                        || marks.lastSegment() > damage.firstIndex()
+                        || !log.isTorn(reader, reader.after(start), size));
+    }
+
+    private List<LostEntry> upToReserved(Repair log, YoungEntries young) throws IOException {
+        if (!young.isEmpty() && (last.index() < young.settled().index() || young.continues(last))) {
+            passYoung(young);
+        }
+        if (last.index() < damage.firstIndex()) {
+            withHeader().forEach(this::add);
+        }
+        long end = log.hardState().reservedEnd(nextOffset);
+        long entries = (end - nextOffset) / RECORDS_PER_ENTRY + 1;
+        long lastIndex =
+                Math.max(last.index() + entries, log.hardState().marks().durableIndex());
+        // With a later term, this log could outvote a replica that has committed entries of the terms in between.
+        spreadUpTo(new EntryId(Math.max(1, last.term()), lastIndex), end);
         return lost;
     }
 
@@ -141,6 +223,10 @@ final class LostEntries {
             throw new IllegalArgumentException(guessed + " records or entries are lost in one place, and at most "
                     + MAX_GUESSED + " can be replaced: restore a backup, or copy the intact records to a new topic");
         }
+        spreadUpTo(end, offset);
+    }
+
+    private void spreadUpTo(EntryId end, long offset) {
         for (long left = end.index() - last.index(); left > 0; left--) {
             long all = offset - nextOffset;
             int records = Math.toIntExact(Math.min(all, Math.max(RECORDS_PER_ENTRY, (all + left - 1) / left)));

@@ -3,7 +3,6 @@ package io.quorate.logstore.internal.recovery;
 
 import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.Damage;
-import io.quorate.logstore.LostEntry;
 import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.internal.format.FrameFormat;
 import io.quorate.logstore.internal.format.FrameReader;
@@ -89,32 +88,6 @@ public record Repair(
     }
 
     /**
-     * The damaged entries of which {@code young} has no copy. Of open-ended damage, only the first can be known.
-     *
-     * @throws IllegalArgumentException if their offsets are unknown
-     * @throws CorruptLogException if earlier damage is found
-     */
-    public List<LostEntry> lost(Damage damage, YoungEntries young) throws IOException {
-        int at = segments.ofIndex(damage.firstIndex());
-        Segment segment = segments.get(at);
-        if (segment.baseIndex() > damage.firstIndex()) {
-            throw new IllegalArgumentException("the number of lost entries is unknown: " + damage.found());
-        }
-        SegmentHeader end = segments.isSealed(segment)
-                ? segments.get(at + 1).header()
-                : new SegmentHeader(segment.extent().last(), segment.extent().nextOffset());
-        try (DiskFile file = disk.open(segment.path())) {
-            long size = file.size();
-            FrameReader reader = SegmentScan.reader(segment.path(), file, segment.seed(), size);
-            // Entries that are missing between two segments follow the end of the first one.
-            long position =
-                    isIn(segment, damage) ? damage.position() : segment.extent().end();
-            LostEntries lost = new LostEntries(reader, segment.header(), damage, position, size);
-            return damage.isOpenEnded() ? lost.withHeader() : lost.upTo(end, young);
-        }
-    }
-
-    /**
      * Lets open-ended damage end at the settled entry. It writes the last segment anew, with a gap in which recovery
      * finds no room for an entry after the young ones.
      *
@@ -188,7 +161,7 @@ public record Repair(
         place(damage, entries, Keep.BEFORE);
     }
 
-    private static boolean isIn(Segment segment, Damage damage) {
+    static boolean isIn(Segment segment, Damage damage) {
         return segment.baseIndex() <= damage.firstIndex() && segment.path().equals(damage.file());
     }
 
@@ -335,6 +308,7 @@ public record Repair(
 
     private void write(SegmentHeader header, List<LogEntry> entries, Optional<Old> old, Damage damage)
             throws IOException {
+        hardState.reserve(entries.get(entries.size() - 1).nextOffset());
         long seed = Hashes.seed(identity, header.baseIndex());
         replace(header, (file, output) -> {
             if (old.isPresent()) {
@@ -564,7 +538,7 @@ public record Repair(
     }
 
     /** Whether the bytes at {@code from} are unwritten or belong to a torn flush. */
-    private boolean isTorn(FrameReader reader, long from, long size) throws IOException {
+    boolean isTorn(FrameReader reader, long from, long size) throws IOException {
         List<String> names = disk.list(directory);
         try (StaleSectors stale = StaleSectors.find(
                 disk, directory, identity, names, hardState.marks().firstSegment())) {

@@ -162,7 +162,8 @@ public final class RepairCodec {
                 .setCommittedTerm(reply.committed().term())
                 .setCommittedIndex(reply.committed().index())
                 .setFirstIndex(reply.firstIndex())
-                .setIntactEnd(reply.intactEnd());
+                .setIntactEnd(reply.intactEnd())
+                .setYoungEnd(reply.youngEnd());
         if (!reply.entries().isEmpty()) {
             frame.setFromIndex(reply.entries().get(0).index());
             reply.entries().forEach(entry -> frame.addEntries(PeerCodec.encode(entry)));
@@ -209,6 +210,7 @@ public final class RepairCodec {
                 committed,
                 PeerCodec.positive("first_index", reply.getFirstIndex()),
                 PeerCodec.notNegative("intact_end", reply.getIntactEnd()),
+                PeerCodec.notNegative("young_end", reply.getYoungEnd()),
                 entries(reply));
     }
 

@@ -84,6 +84,8 @@ record DamagedLog(GroupName name, LogStore store, long term, long committedIndex
         List<LostEntry> lost = List.of();
         if (damage.isOpenEnded() && hasWholePeer) {
             store.losses().giveUpEnd();
+        } else if (name.isCoordinator()) {
+            lost = store.losses().giveUpKnown(LossMarker::inPlaceOf);
         } else {
             lost = store.losses().giveUp(LossMarker::inPlaceOf);
         }

@@ -65,10 +65,16 @@ final class DamagedSource {
         transport.send(
                 to,
                 new PeerMessage.RepairReply(
-                        request.groupId(), request.round(), EntryId.NONE, request.fromIndex(), intactEnd(), entries));
+                        request.groupId(),
+                        request.round(),
+                        EntryId.NONE,
+                        request.fromIndex(),
+                        intactEnd(),
+                        store.losses().youngEnd(),
+                        entries));
     }
 
-    /** The index after the last entry that is left in this log. */
+    /** The index after the last entry of this log, or else of the first one that open-ended damage has taken. */
     private long intactEnd() {
         List<SegmentInfo> segments = store.segments();
         long end = segments.get(segments.size() - 1).lastIndex() + 1;

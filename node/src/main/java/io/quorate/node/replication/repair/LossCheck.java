@@ -3,6 +3,7 @@ package io.quorate.node.replication.repair;
 
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -12,13 +13,31 @@ import java.util.TreeSet;
 
 /** Decides from the peers' latest replies whether a replica may give up its damaged entries. Event loop only. */
 final class LossCheck {
+    /** A log reaches further if it keeps a later entry, or else if its damage starts later. */
+    private static final Comparator<End> BY_REACH =
+            Comparator.comparingLong(End::kept).thenComparingLong(End::intact);
+
+    /**
+     * @param intact see {@link PeerMessage.RepairReply#intactEnd}; 0 if the log is whole
+     * @param young see {@link PeerMessage.RepairReply#youngEnd}
+     */
+    record End(long intact, long young) {
+        long kept() {
+            return Math.max(intact, young);
+        }
+
+        boolean isOfWholeLog() {
+            return intact == 0;
+        }
+    }
+
     private final NodeId self;
 
     /** The peers that did not answer their latest request. */
     private final Set<NodeId> silent = new TreeSet<>();
 
-    /** The latest {@link PeerMessage.RepairReply#intactEnd} of each peer; 0 if its log is whole. */
-    private final Map<NodeId, Long> intactEnds = new TreeMap<>();
+    /** From the latest reply of each peer. */
+    private final Map<NodeId, End> ends = new TreeMap<>();
 
     private int peerCount;
 
@@ -29,22 +48,22 @@ final class LossCheck {
     /** Sets the nodes that hold the other replicas, and forgets the replies of all other nodes. */
     void setPeers(List<NodeId> peers) {
         silent.retainAll(peers);
-        intactEnds.keySet().retainAll(peers);
+        ends.keySet().retainAll(peers);
         peerCount = peers.size();
     }
 
     void onReply(NodeId peer, PeerMessage.RepairReply reply) {
         silent.remove(peer);
-        intactEnds.put(peer, reply.intactEnd());
+        ends.put(peer, new End(reply.intactEnd(), reply.youngEnd()));
     }
 
     void onTimeout(NodeId peer) {
         silent.add(peer);
-        intactEnds.remove(peer);
+        ends.remove(peer);
     }
 
     boolean hasWholePeer() {
-        return intactEnds.containsValue(0L);
+        return ends.values().stream().anyMatch(End::isOfWholeLog);
     }
 
     /** Names the silent peers that may still have the entries; empty if all of them are among {@code gone}. */
@@ -68,18 +87,20 @@ final class LossCheck {
      * the vote of each of them, so it has every entry that any of them has. A replica that has cut its log reports it
      * as whole to the next one. The check uses only these reports, because a restart would lose any local note.
      */
-    Optional<String> whyNotEndHere(long end, Set<Integer> gone) {
-        long whole = intactEnds.values().stream().filter(other -> other == 0).count();
+    Optional<String> whyNotEndHere(End end, Set<Integer> gone) {
+        long whole = ends.values().stream().filter(End::isOfWholeLog).count();
         if (2 * whole > peerCount + 1) {
             return Optional.of("a majority of the replicas is whole: this one is repaired when they have a leader");
         }
-        return intactEnds.entrySet().stream()
+        return ends.entrySet().stream()
                 .filter(other -> !gone.contains(other.getKey().value()))
-                .filter(other -> other.getValue() > end
-                        || other.getValue() == end && other.getKey().compareTo(self) < 0)
+                .filter(other -> BY_REACH.compare(other.getValue(), end) > 0
+                        || BY_REACH.compare(other.getValue(), end) == 0
+                                && other.getKey().compareTo(self) < 0)
                 .findFirst()
-                .map(first -> "this log would end before index " + end + ", and that of node "
-                        + first.getKey().value() + " has entries up to " + (first.getValue() - 1)
+                .map(first -> "this log would end before index " + end.kept() + ", and that of node "
+                        + first.getKey().value() + " has entries up to "
+                        + (first.getValue().kept() - 1)
                         + ": accept the loss there first");
     }
 }

@@ -124,7 +124,13 @@ final class RepairSource {
             transport.send(
                     to,
                     new PeerMessage.RepairReply(
-                            request.groupId(), request.round(), committed, replica.firstReadableIndex(), 0, entries));
+                            request.groupId(),
+                            request.round(),
+                            committed,
+                            replica.firstReadableIndex(),
+                            0,
+                            0,
+                            entries));
         }
     }
 

@@ -410,8 +410,12 @@ final class ReplicaRepair {
             return;
         }
         Damage damage = log.store().damage().orElseThrow();
-        Optional<String> againstCut =
-                damage.isOpenEnded() ? lossCheck.whyNotEndHere(damage.firstIndex(), gone) : Optional.empty();
+        Optional<String> againstCut = damage.isOpenEnded()
+                ? lossCheck.whyNotEndHere(
+                        new LossCheck.End(
+                                damage.firstIndex(), log.store().losses().youngEnd()),
+                        gone)
+                : Optional.empty();
         if (againstCut.isPresent()) {
             answer.accept(new Result.Refused<>(refusal(againstCut.get()).retryAfter(LONGEST_PAUSE_MILLIS)));
             return;
