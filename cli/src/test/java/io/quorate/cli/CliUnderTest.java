@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.output.StandardOutput.NoReaderException;
 import io.quorate.cli.output.Terminal;
@@ -14,6 +16,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Runs commands in this process, and captures their output. */
 final class CliUnderTest {
@@ -86,5 +90,16 @@ final class CliUnderTest {
 
     private static String printed(OutputStream out) {
         return out instanceof ByteArrayOutputStream bytes ? bytes.toString(StandardCharsets.UTF_8) : "";
+    }
+
+    /** Runs the first command between backticks in a message, split as by a shell. */
+    Ran follow(String message) {
+        Matcher command = Pattern.compile("`quorate ([^`]+)`").matcher(message);
+        assertTrue(command.find(), message);
+        return run(Pattern.compile("'([^']*)'|\\S+")
+                .matcher(command.group(1))
+                .results()
+                .map(word -> word.group(1) == null ? word.group() : word.group(1))
+                .toArray(String[]::new));
     }
 }

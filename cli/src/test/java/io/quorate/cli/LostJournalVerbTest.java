@@ -26,8 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,16 +53,8 @@ class LostJournalVerbTest {
         }
     }
 
-    /** Runs the command between backticks, split as by a shell. */
     private CliUnderTest.Ran follow(String message) {
-        Matcher command = Pattern.compile("`quorate ([^`]+)`").matcher(message);
-        assertTrue(command.find(), message);
-        String[] words = Pattern.compile("'([^']*)'|\\S+")
-                .matcher(command.group(1))
-                .results()
-                .map(word -> word.group(1) == null ? word.group() : word.group(1))
-                .toArray(String[]::new);
-        return new CliUnderTest(directory, Map.of()).run(words);
+        return new CliUnderTest(directory, Map.of()).follow(message);
     }
 
     @Test
@@ -81,6 +71,8 @@ class LostJournalVerbTest {
         Files.write(journal, bytes);
         String refusal = assertThrows(LostStateException.class, () -> withRegistry(store -> {}))
                 .getMessage();
+
+        assertTrue(refusal.contains("CORRUPT at position " + ROUND_BYTES + ","), refusal);
 
         CliUnderTest.Ran announced = follow(refusal);
 

@@ -20,14 +20,19 @@ public final class LostStateException extends CorruptLogException {
      * @param lost tells the user what is lost and why it matters
      */
     public LostStateException(Path file, String lost) {
-        super(file, 0, 0, "LOST: " + lost);
+        this(file, 0, lost);
+    }
+
+    /** Describes a loss whose damage starts at a known position of the file, in bytes. */
+    public LostStateException(Path file, long position, String lost) {
+        super(file, position, 0, "LOST: " + lost);
         this.file = file;
         this.lost = lost;
     }
 
     /** Returns a copy whose message ends with advice for the operator. */
     public LostStateException advising(String advice) {
-        LostStateException advised = new LostStateException(file, lost + "; " + advice);
+        LostStateException advised = new LostStateException(file, position(), lost + "; " + advice);
         advised.addSuppressed(this);
         return advised;
     }

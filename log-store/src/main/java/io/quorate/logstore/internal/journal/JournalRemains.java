@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What the intact rounds of a LOST journal say about each log. These are the rounds before and after the damage. */
+/** Collects the remains of each log from the intact rounds of a LOST journal, before and after the damage. */
 public final class JournalRemains {
     private final TreeMap<Long, Log> logs = new TreeMap<>();
     private int intactRounds;

@@ -71,6 +71,7 @@ public record Replay(int file, long lap, int fileBlocks, List<Finding> findings)
     }
 
     private static void applyAll(RoundReader reader, Consumer<LogUpdate> apply) throws IOException {
+        long position = reader.position();
         for (Optional<ByteBuffer> round = reader.next(); round.isPresent(); round = reader.next()) {
             try {
                 while (round.get().hasRemaining()) {
@@ -79,9 +80,11 @@ public record Replay(int file, long lap, int fileBlocks, List<Finding> findings)
             } catch (IllegalArgumentException impossible) {
                 throw new LostStateException(
                         reader.path(),
+                        position,
                         "the round before position " + reader.position() + " is intact but impossible: "
                                 + impossible.getMessage());
             }
+            position = reader.position();
         }
     }
 }

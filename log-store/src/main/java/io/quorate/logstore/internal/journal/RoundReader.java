@@ -72,7 +72,9 @@ final class RoundReader {
     void checkHas(long blocks) {
         if (window.fileBlocks() < blocks) {
             throw new LostStateException(
-                    path, "the journal file has " + window.fileBlocks() + " blocks, but it had " + blocks);
+                    path,
+                    Sectors.positionOf(window.fileBlocks()),
+                    "the journal file has " + window.fileBlocks() + " blocks, but it had " + blocks);
         }
     }
 
@@ -172,6 +174,7 @@ final class RoundReader {
             window.checkReadable(first, blocks);
             throw new LostStateException(
                     path,
+                    Sectors.positionOf(first),
                     "several blocks from position " + Sectors.positionOf(first)
                             + " on are damaged; they may have held votes and entries");
         } else if (newest.firstBlock() == roundBlock) {
