@@ -106,6 +106,7 @@ public record ClusterSnapshot(
      * @param highWatermark     first offset that is not yet committed; empty if no replica answered
      * @param moving            which replicas are on the move, as text; empty if none is
      * @param uncommittedMillis how long entries have waited at the leader while none was committed; 0 if none waits
+     * @param lostLogOn         the readmitted nodes whose old disks had its majority, if no replica has an entry
      */
     public record GroupView(
             String topic,
@@ -118,7 +119,8 @@ public record ClusterSnapshot(
             Map<Integer, String> quarantined,
             OptionalLong highWatermark,
             String moving,
-            long uncommittedMillis) {
+            long uncommittedMillis,
+            List<Integer> lostLogOn) {
         /** A leader commits many times a second if there is something to commit. */
         private static final long STUCK_MILLIS = 2_000;
 
@@ -129,6 +131,11 @@ public record ClusterSnapshot(
 
         public boolean hasLeader() {
             return leaderId != 0;
+        }
+
+        /** Whether it has no leader and will get none, because no replica has its log. */
+        public boolean hasLostItsLog() {
+            return !hasLeader() && !lostLogOn.isEmpty();
         }
 
         public boolean hasQuorum() {
@@ -397,10 +404,14 @@ public record ClusterSnapshot(
             OptionalLong leaderMark = OptionalLong.empty();
             OptionalLong highestMark = OptionalLong.empty();
             long uncommittedMillis = 0;
+            Set<Integer> empty = new TreeSet<>();
             for (DescribeClusterResponse answer : answers) {
                 Optional<Group> local = localGroup(answer, groupId);
                 if (local.isEmpty()) {
                     continue;
+                }
+                if (local.get().getLastIndex() == 0) {
+                    empty.add(answer.getNodeId());
                 }
                 long mark = local.get().getHighWatermark();
                 if (local.get().getRole() == ReplicaRole.REPLICA_ROLE_FAILED) {
@@ -434,7 +445,18 @@ public record ClusterSnapshot(
                     quarantined,
                     leaderMark.isPresent() ? leaderMark : highestMark,
                     moving(partition),
-                    uncommittedMillis);
+                    uncommittedMillis,
+                    live.equals(replicas) && empty.containsAll(replicas) ? readmittedMajority(partition) : List.of());
+        }
+
+        /** The old member of a readmitted node leaves, while the node stays. Any other node that leaves may have the log. */
+        private static List<Integer> readmittedMajority(Partition partition) {
+            List<Integer> leaving = partition.getLeavingList();
+            long staying = partition.getReplicasList().stream()
+                    .filter(node -> !leaving.contains(node)
+                            && !partition.getJoiningList().contains(node))
+                    .count();
+            return partition.getReplicasList().containsAll(leaving) && leaving.size() > staying ? leaving : List.of();
         }
 
         private static String moving(Partition partition) {

@@ -71,7 +71,14 @@ public record Health(Level level, String sentence) {
                 .filter(group -> group.hasQuorum() && group.isUnderReplicated())
                 .toList();
         add(findings, "no quorum", withoutQuorum);
-        add(findings, "no leader yet", withoutLeader);
+        add(
+                findings,
+                "no replica has the log, see `quorate explain`",
+                withoutLeader.stream().filter(GroupView::hasLostItsLog).toList());
+        add(
+                findings,
+                "no leader yet",
+                withoutLeader.stream().filter(group -> !group.hasLostItsLog()).toList());
         add(findings, "nothing is committed, though appends wait", stuck);
         add(findings, "under-replicated", underReplicated);
         for (GroupView group : groups) {

@@ -130,7 +130,7 @@ final class StatusVerb extends ClientVerb {
             return "no quorum";
         }
         if (!partition.hasLeader()) {
-            return "no leader yet";
+            return partition.hasLostItsLog() ? "no replica has the log" : "no leader yet";
         }
         String remark = partition.isUnderReplicated() ? "under-replicated" : "";
         return remark + (remark.isEmpty() || partition.moving().isEmpty() ? "" : ", ") + partition.moving();

@@ -64,7 +64,7 @@ final class Diagnosis {
                     + group.live().size() + " of its " + group.replicas().size() + " replicas can take part, "
                     + partition.majority() + " are needed";
             new LeaderlessDiagnosis(partition, findings).addNoQuorum();
-        } else if (!group.hasLeader() && !partition.readmittedWithoutCopy().isEmpty()) {
+        } else if (group.hasLostItsLog()) {
             sentence = group.name() + " has no leader and can have none: no replica has its log";
             new LeaderlessDiagnosis(partition, findings).addLostLog();
         } else if (!group.hasLeader()) {

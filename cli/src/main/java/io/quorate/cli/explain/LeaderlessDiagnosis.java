@@ -123,7 +123,7 @@ final class LeaderlessDiagnosis {
     }
 
     void addLostLog() {
-        String nodes = names(partition.readmittedWithoutCopy());
+        String nodes = names(group.lostLogOn());
         findings.add(
                 Cause.NO_QUORUM,
                 Severity.OUTAGE,

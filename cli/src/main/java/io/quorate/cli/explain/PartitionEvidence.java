@@ -10,7 +10,6 @@ import io.quorate.v1.Event;
 import io.quorate.v1.EventKind;
 import io.quorate.v1.FollowerProgress;
 import io.quorate.v1.Group;
-import io.quorate.v1.Partition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -33,34 +32,6 @@ record PartitionEvidence(Evidence evidence, GroupView group, long groupId) {
                 .node(node)
                 .filter(view -> view.standing().equals("lost"))
                 .isPresent();
-    }
-
-    /**
-     * Returns the nodes that were readmitted as new members, if they had the partition's majority and no replica has an
-     * entry. Else the list is empty.
-     */
-    List<Integer> readmittedWithoutCopy() {
-        Optional<Partition> placed = evidence.topic(group.topic()).stream()
-                .flatMap(topic -> topic.getPartitionsList().stream())
-                .filter(partition -> partition.getGroupId() == groupId)
-                .findFirst();
-        boolean allEmpty = group.replicas().stream()
-                .allMatch(node -> !group.failures().containsKey(node)
-                        && !group.quarantined().containsKey(node)
-                        && replica(node)
-                                .filter(replica -> replica.getLastIndex() == 0)
-                                .isPresent());
-        if (placed.isEmpty() || !allEmpty) {
-            return List.of();
-        }
-        // The old member of a readmitted node leaves, while the node stays. Any other node that leaves may have the
-        // log.
-        List<Integer> leaving = placed.get().getLeavingList();
-        long staying = group.replicas().stream()
-                .filter(node -> !leaving.contains(node)
-                        && !placed.get().getJoiningList().contains(node))
-                .count();
-        return group.replicas().containsAll(leaving) && leaving.size() > staying ? leaving : List.of();
     }
 
     String describe(int node) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.cli.cluster.Health;
 import io.quorate.cli.explain.Finding.Cause;
 import io.quorate.v1.DiskSpace;
 import io.quorate.v1.EventKind;
@@ -14,6 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 @DisplayName("An explanation")
@@ -402,5 +404,13 @@ class DiagnosisTest {
                     assertEquals("topic demo has partitions 0 to 0, not 3", unknown.sentence());
                     assertTrue(unknown.isUnknown());
                 }));
+    }
+
+    @Test
+    @DisplayName("agrees with the status that no leader will come if the only copy was on a lost disk")
+    void statusOfLostLog() {
+        assertEquals(
+                "unavailable: no replica has the log, see `quorate explain`: demo/0",
+                Health.of(new World().emptyAfter(1).evidence().cluster()).sentence());
     }
 }
