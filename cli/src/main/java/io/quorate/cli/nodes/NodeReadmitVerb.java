@@ -15,7 +15,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Make sure that its old disk does not come back: two machines must never have the same id.",
             "The new member gets its replicas from the other nodes. A partition that has no other replica stays down, and"
-                    + " only the old directory has its records. So put that directory back instead, if it is intact."
+                    + " only the old directory has its records. So put that directory back instead, if it is intact.",
+            "A node that has lost only its journal keeps such partitions, after quorate log settle --accept-loss."
         })
 final class NodeReadmitVerb extends ClientVerb {
     @Parameters(paramLabel = "NODE")

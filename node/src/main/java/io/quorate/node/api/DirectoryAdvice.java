@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.api;
 
+import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -77,14 +78,39 @@ public final class DirectoryAdvice {
      * @return empty if there are none; otherwise it starts with a semicolon
      */
     public static String onlyCopies(int node, List<String> partitions) {
-        if (partitions.isEmpty()) {
-            return "";
-        }
+        return partitions.isEmpty()
+                ? ""
+                : "; only the old directory of node " + node + " has the records of " + names(partitions)
+                        + ", and a new member does not get them: " + DUMP + " prints them";
+    }
+
+    /**
+     * Like {@link #onlyCopies}, for a node that asks to be readmitted. Its peers cannot tell an empty directory from one
+     * that goes on without its journal.
+     */
+    public static String onlyCopiesOfAsker(int node, List<String> partitions) {
+        return partitions.isEmpty()
+                ? ""
+                : "; node " + node + " had the only copy of " + names(partitions)
+                        + ": it keeps that if it has lost only its journal, and otherwise only its old directory has the"
+                        + " records, where " + DUMP + " prints them";
+    }
+
+    private static String names(List<String> partitions) {
         int shown = Math.min(partitions.size(), NAMES_SHOWN);
-        return "; only the old directory of node " + node + " has the records of "
-                + String.join(", ", partitions.subList(0, shown))
-                + (partitions.size() > shown ? " and " + (partitions.size() - shown) + " more" : "")
-                + ", and a new member does not get them: " + DUMP + " prints them";
+        return String.join(", ", partitions.subList(0, shown))
+                + (partitions.size() > shown ? " and " + (partitions.size() - shown) + " more" : "");
+    }
+
+    /** The command that prints the records of a log that was set aside. */
+    public static String dumpSetAside(Path log) {
+        return "`quorate log dump " + word(log) + " --records`";
+    }
+
+    /** Writes a path so that a shell takes it as one word. */
+    public static String word(Path path) {
+        String text = path.toAbsolutePath().toString();
+        return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
     }
 
     /** Whether a message has advice of this class to readmit a node. */

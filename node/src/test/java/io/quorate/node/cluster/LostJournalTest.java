@@ -302,7 +302,14 @@ class LostJournalTest {
         assertTrue(report.contains("needs a majority without it"), report);
         assertFalse(report.contains("b/0"), report);
 
-        cluster.change(new ClusterChange.ReadmitNode(node.id().value())).value();
+        String status = cluster.metadataLeader().api().view().nodes().toString();
+        String readmitted = cluster.change(
+                        new ClusterChange.ReadmitNode(node.id().value()))
+                .value()
+                .toString();
+        for (String advice : List.of(status, readmitted)) {
+            assertTrue(advice.contains("a/0: it keeps that if it has lost only its journal"), advice);
+        }
         // A node that has just started takes no appends until it has compared its clock.
         cluster.run(2_000);
 

@@ -24,7 +24,8 @@ public enum Absence {
             case EMPTY_DISK ->
                 onlyCopies.isEmpty()
                         ? ""
-                        : "node " + node + " has lost its disk: " + DirectoryAdvice.afterLostDisk(node) + atStake;
+                        : "node " + node + " has lost its disk: " + DirectoryAdvice.afterLostDisk(node)
+                                + DirectoryAdvice.onlyCopiesOfAsker(node, onlyCopies);
             case COPY ->
                 "node " + node + " has a copy of its data directory and is not admitted until the copy is known to be"
                         + " the newest";

@@ -398,7 +398,7 @@ final class ClusterReconciler {
             refused.accept(NodeTable.unknown(node.get()));
             return;
         }
-        String onlyCopies = DirectoryAdvice.onlyCopies(readmit.nodeId(), OnlyCopies.on(node.get(), registry));
+        List<String> onlyCopies = OnlyCopies.on(node.get(), registry);
         Optional<Long> incarnation = asking.apply(node.get());
         if (incarnation.isEmpty()) {
             boolean isNeeded =
@@ -406,7 +406,8 @@ final class ClusterReconciler {
             String advice = isNeeded
                     ? "keep that directory, since the cluster has no majority without it"
                     : "to make it a new member, "
-                            + DirectoryAdvice.startAnew(readmit.nodeId(), DirectoryAdvice.ITS_DIRECTORY) + onlyCopies;
+                            + DirectoryAdvice.startAnew(readmit.nodeId(), DirectoryAdvice.ITS_DIRECTORY)
+                            + DirectoryAdvice.onlyCopies(readmit.nodeId(), onlyCopies);
             refuse(
                     refused,
                     Reason.CHANGE_REFUSED,
@@ -422,7 +423,8 @@ final class ClusterReconciler {
         }
         propose(
                 new Change.AdmitNode(node.get(), incarnation.get()),
-                "node " + readmit.nodeId() + " is a new member; its replicas are copied to it" + onlyCopies,
+                "node " + readmit.nodeId() + " is a new member; its replicas are copied to it"
+                        + DirectoryAdvice.onlyCopiesOfAsker(readmit.nodeId(), onlyCopies),
                 refused,
                 accepted);
     }

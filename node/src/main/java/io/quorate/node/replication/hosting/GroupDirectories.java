@@ -88,9 +88,8 @@ public final class GroupDirectories {
         try {
             this.journal = Journal.open(disk, root(), config, settling, writeBuffer);
         } catch (LostStateException lost) {
-            String path = root().toAbsolutePath().toString();
             throw lost.advising("a restart does not help: keep the directory, and run `quorate log settle "
-                    + (path.matches("[\\w./-]+") ? path : "'" + path.replace("'", "'\\''") + "'")
+                    + DirectoryAdvice.word(root())
                     + "`, which says what may be lost and how to go on");
         }
         journal.findings().stream()
