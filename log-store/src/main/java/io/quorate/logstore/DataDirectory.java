@@ -3,6 +3,7 @@ package io.quorate.logstore;
 
 import io.quorate.logstore.internal.format.IdentityFile;
 import io.quorate.logstore.internal.journal.JournalFiles;
+import io.quorate.logstore.internal.journal.SetAside;
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.DurableFile;
 import io.quorate.logstore.io.LockedException;
@@ -27,6 +28,9 @@ import java.util.List;
  * once open.
  */
 public final class DataDirectory implements AutoCloseable {
+    /** The name of the directory with the logs and journals that are out of use. */
+    public static final String SET_ASIDE = SetAside.DIRECTORY;
+
     static final String LOCK = "LOCK";
     static final String GROUPS = "groups";
 

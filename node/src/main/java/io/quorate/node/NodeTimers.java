@@ -14,6 +14,7 @@ final class NodeTimers {
         HOUSEKEEPING,
         MOVES,
         JOURNAL,
+        SET_ASIDE,
         STAMP_RENEWAL,
         OPEN_RETRY,
         REGISTRY_RETRY

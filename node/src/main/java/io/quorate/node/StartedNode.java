@@ -27,6 +27,7 @@ import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.cluster.security.runtime.LocalSecurity;
 import io.quorate.node.feature.Feature;
+import io.quorate.node.replication.disk.SetAsideWarning;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.replication.hosting.GroupDirectories;
@@ -77,6 +78,7 @@ final class StartedNode implements Transport.Receiver {
     private final LocalSecurity security;
     private final SwitchableApi api;
     private final FounderWatch founder;
+    private final SetAsideWarning setAside;
     private Candidacy candidacy;
 
     /** Null until admission. It is kept after a withdrawal, because its registry still says which peers exist. */
@@ -98,6 +100,7 @@ final class StartedNode implements Transport.Receiver {
         loop = new GuardedLoop(seams.loop(), seams.onFatal());
         timers = new NodeTimers(loop);
         founder = new FounderWatch(settings, seams.dataDirectory(), loop.clock(), warnings);
+        setAside = new SetAsideWarning(loop, seams.readExecutor(), seams.disk(), seams.dataDirectory(), warnings);
         KnownPeersFile file = new KnownPeersFile(seams.disk(), seams.dataDirectory());
         KnownPeers known = file.read().orElseGet(() -> initialKnownPeers(file, setup));
         // A restarted peer is not trusted until its stamp is written. So these writes avoid the background executor,
@@ -131,13 +134,14 @@ final class StartedNode implements Transport.Receiver {
     }
 
     /**
-     * Handles a directory without the file of known peers. The node is a founder if the directory has a registry from a
-     * release without that file, or if it is the only node and no other machine can reach it. Otherwise it must hear
-     * from its peers, or listen for them.
+     * Handles a directory without the file of known peers. A new node is a founder if it is the only node and no other
+     * machine can reach it. Otherwise it must hear from its peers, or listen for them.
      */
     private KnownPeers initialKnownPeers(KnownPeersFile file, SecuritySetup setup) {
-        boolean hasRegistry = GroupDirectories.exists(seams.disk(), directory, GroupName.METADATA.groupId());
-        if (!hasRegistry) {
+        if (GroupDirectories.exists(seams.disk(), directory, GroupName.METADATA.groupId())) {
+            file.checkNotNeeded(newAdmission().isAlone());
+            LOG.warn("the file of known peers was missing, and is made again for a node without peers; check the disk");
+        } else {
             if (!newAdmission().isAlone() || setup.ports().get().beyondLoopback()) {
                 return KnownPeers.EMPTY;
             }
@@ -211,6 +215,8 @@ final class StartedNode implements Transport.Receiver {
                 guard.onRound();
                 gossip();
             });
+            setAside.update();
+            timers.repeat(Job.SET_ASIDE, SetAsideWarning.EVERY_MILLIS, setAside::update);
             seams.transport().start(this);
             contacts.reachKnown();
             // A closed node refuses clients in its first moments, which deserves no warning.

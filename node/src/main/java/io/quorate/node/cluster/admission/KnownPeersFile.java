@@ -66,7 +66,7 @@ public final class KnownPeersFile {
     }
 
     /**
-     * Reads both files. Returns empty if they were never written.
+     * Reads both files. Returns empty if {@value #NAME} is missing; see {@link #checkNotNeeded}.
      *
      * @throws CorruptLogException if a file is damaged; a node that has forgotten its peers must not vote
      * @throws StorageException if a file cannot be read
@@ -84,6 +84,24 @@ public final class KnownPeersFile {
             }
         } catch (IOException e) {
             throw StorageException.of(path, "cannot be read", e);
+        }
+    }
+
+    /**
+     * Handles a directory that has a registry but no {@value #NAME}. Every release writes that file first, so it is
+     * lost. Only a node that never had a peer knows what it said.
+     *
+     * @param isAlone whether the configuration makes this node the only founder
+     * @throws CorruptLogException if the node has peers
+     */
+    public void checkNotNeeded(boolean isAlone) {
+        if (!isAlone || readSeen().getNodesCount() > 0) {
+            throw new CorruptLogException(
+                    directory.resolve(NAME),
+                    0,
+                    0,
+                    "the file of known peers is missing; put it back if it was moved, or else: "
+                            + DirectoryAdvice.withOrWithoutPeers());
         }
     }
 

@@ -5,6 +5,7 @@ import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
@@ -208,8 +209,8 @@ final class Tenures {
 
     private void setAside(long groupId, String why) {
         Path kept = directories.journal().setAside(groupId);
-        String message = why + "; it is kept in " + kept
-                + ", where `quorate log dump` reads it; it is not needed once the partition has all its records";
+        String message = why + "; " + DirectoryAdvice.dumpSetAside(kept)
+                + " prints its records; it is not needed once the partition has all its records";
         LOG.warn("group {} on {}: the log is set aside, because {}", groupId, self, message);
         onSetAside.accept(groupId, message);
     }
