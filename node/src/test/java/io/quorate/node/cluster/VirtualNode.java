@@ -197,6 +197,10 @@ final class VirtualNode {
         return runtime.api();
     }
 
+    EventLoop loop() {
+        return process;
+    }
+
     NodeRuntime runtime() {
         return runtime;
     }
