@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -122,6 +123,24 @@ class DoorTest implements Caller.Listener {
         loop.runAll();
 
         assertEquals(List.of("granted", "stop", "end UNAUTHENTICATED", "revoked"), told);
+    }
+
+    @Test
+    @DisplayName("ends with the right of an action that still lasts, but not with that of one which is over")
+    void lastingActions() {
+        List<Rule> group = List.of(new Rule("ann", Operation.READ, Resource.group("g"), false, false));
+        security.apply(new AccessChange.AddRules(group));
+        assertEquals("served", enter(Actions.read("a")));
+        door.enter(ann, Actions.join("g", Stream.empty()), (grant, answer) -> {}, result -> fail());
+
+        security.apply(
+                new AccessChange.AddRules(List.of(new Rule("ann", Operation.READ, Resource.topic("a"), false, true))));
+        loop.runAll();
+        assertEquals(List.of(), told);
+
+        security.apply(new AccessChange.RemoveRules(group));
+        loop.runAll();
+        assertEquals(List.of("stop", "end PERMISSION_DENIED"), told);
     }
 
     @Test

@@ -78,8 +78,11 @@ public final class Caller {
     /** The action for which the caller has logged in. It names the caller's permits in the audit log. */
     private final Action.Kind opening;
 
-    /** The rights of the actions that last, or of the single request. The whole caller ends without one of them. */
+    /** The rights of the opening action while it goes on. The whole caller ends without one of them. */
     private List<Right> rights = List.of();
+
+    /** Further actions that last, and have no answer yet. The caller needs their rights in the same way. */
+    private final List<Action> lasting = new ArrayList<>(0);
 
     private final Set<Permit> permits = new LinkedHashSet<>();
 
@@ -246,21 +249,20 @@ public final class Caller {
     }
 
     <T> void enter(Action action, Grant.Work<T> work, Consumer<Result<T>> answer) {
-        boolean opens = prepaid && action.kind.equals(opening);
-        if (opens) {
+        if (prepaid && action.kind.equals(opening)) {
             prepaid = opening.lasts();
-            authorise(action, true, work, answer);
+            authorise(action, answer, () -> serveOpening(action, work, answer));
             return;
         }
-        charge(action.kind)
-                .orRefuse(
-                        answer,
-                        release -> authorise(action, action.kind.lasts(), work, result -> {
-                            if (held.remove(release)) {
-                                release.run();
-                            }
-                            answer.accept(result);
-                        }));
+        charge(action.kind).orRefuse(answer, release -> {
+            Consumer<Result<T>> releasing = result -> {
+                if (held.remove(release)) {
+                    release.run();
+                }
+                answer.accept(result);
+            };
+            authorise(action, releasing, () -> serveFurther(action, work, releasing));
+        });
     }
 
     private Result<Runnable> charge(Action.Kind action) {
@@ -276,21 +278,41 @@ public final class Caller {
     }
 
     /** The rights are worked out again if the registry had to catch up. */
-    private <T> void authorise(Action action, boolean keepsRights, Grant.Work<T> work, Consumer<Result<T>> answer) {
-        check(action.kind, () -> objectionToRequest(action.rights.apply(this)), action.requestBytes, answer, () -> {
-            if (keepsRights) {
-                keep(action.rights.apply(this));
+    private <T> void authorise(Action action, Consumer<Result<T>> onRefused, Runnable onAllowed) {
+        check(
+                action.kind,
+                () -> objectionToRequest(action.rights.apply(this)),
+                action.requestBytes,
+                onRefused,
+                onAllowed);
+    }
+
+    /** A permit for one of the action's rights needs no second check. */
+    private <T> void serveOpening(Action action, Grant.Work<T> work, Consumer<Result<T>> answer) {
+        keep(action.rights.apply(this));
+        serve(action, work, result -> {
+            if (!opening.lasts()) {
+                rights = List.of();
             }
-            if (action.kind.lasts()) {
-                all.watch(this);
-            }
-            work.run(new Grant(all, this, action.kind), result -> {
-                if (keepsRights && !action.kind.lasts()) {
-                    rights = List.of();
-                }
-                action.object.ifPresent(object -> auditOutcome(action, object.apply(this), result));
-                answer.accept(result);
-            });
+            answer.accept(result);
+        });
+    }
+
+    private <T> void serveFurther(Action action, Grant.Work<T> work, Consumer<Result<T>> answer) {
+        if (action.kind.lasts()) {
+            lasting.add(action);
+            all.watch(this);
+        }
+        serve(action, work, result -> {
+            lasting.remove(action);
+            answer.accept(result);
+        });
+    }
+
+    private <T> void serve(Action action, Grant.Work<T> work, Consumer<Result<T>> answer) {
+        work.run(new Grant(all, this, action.kind), result -> {
+            action.object.ifPresent(object -> auditOutcome(action, object.apply(this), result));
+            answer.accept(result);
         });
     }
 
@@ -374,7 +396,11 @@ public final class Caller {
             permit.revokeIf(granted ->
                     verdicts.computeIfAbsent(granted, right -> enforce(opening, objectionTo(List.of(right)))));
         }
-        return enforce(opening, objectionTo(rights));
+        Optional<Refusal> lost = enforce(opening, objectionTo(rights));
+        for (Action action : lasting) {
+            lost = lost.or(() -> enforce(action.kind, objectionTo(action.rights.apply(this))));
+        }
+        return lost;
     }
 
     private boolean hasJustExpired() {
