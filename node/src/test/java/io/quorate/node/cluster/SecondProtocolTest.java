@@ -76,10 +76,10 @@ class SecondProtocolTest {
                 .toList();
     }
 
-    private long millisUntil(int answers) {
+    private double millisUntil(int answers) {
         long start = cluster.nowMillis();
         cluster.await(answers + " answers", () -> ada.answers.size() >= answers);
-        return cluster.nowMillis() - start;
+        return (double) (cluster.nowMillis() - start);
     }
 
     @Test
