@@ -26,7 +26,7 @@ final class EscapingOutput extends OutputStream {
     }
 
     /** C0, DEL, C1, the controls of bidirectional text, and the separators of lines and paragraphs. */
-    static boolean isControl(char c) {
+    private static boolean isControl(char c) {
         return Character.isISOControl(c)
                 || c == 0x061c
                 || c == 0x200e
@@ -35,7 +35,7 @@ final class EscapingOutput extends OutputStream {
                 || c >= 0x2066 && c <= 0x2069;
     }
 
-    static String escape(char control) {
+    private static String escape(char control) {
         return String.format(Locale.ROOT, "\\u%04x", (int) control);
     }
 

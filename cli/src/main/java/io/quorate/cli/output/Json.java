@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.output;
 
+import com.google.gson.stream.JsonWriter;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,72 +31,38 @@ public final class Json {
     }
 
     public static String write(@Nullable Object value) {
-        StringBuilder json = new StringBuilder();
-        append(json, value);
-        return json.toString();
+        StringWriter text = new StringWriter();
+        try {
+            write(new JsonWriter(text), value);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        // Gson leaves DEL, C1 and the controls of bidirectional text as they are.
+        return EscapingOutput.escape(text.toString());
     }
 
-    private static void append(StringBuilder json, @Nullable Object value) {
-        if (value == null) {
-            json.append("null");
+    /** The class Gson could walk the value too, but it takes long to load, and would accept any type. */
+    private static void write(JsonWriter json, @Nullable Object value) throws IOException {
+        if (value == null || value instanceof Double number && !Double.isFinite(number)) {
+            json.nullValue();
         } else if (value instanceof Map<?, ?> object) {
-            appendObject(json, object);
+            json.beginObject();
+            for (Map.Entry<?, ?> member : object.entrySet()) {
+                write(json.name((String) member.getKey()), member.getValue());
+            }
+            json.endObject();
         } else if (value instanceof List<?> array) {
-            appendArray(json, array);
-        } else if (value instanceof Double number && !Double.isFinite(number)) {
-            json.append("null");
+            json.beginArray();
+            for (Object element : array) {
+                write(json, element);
+            }
+            json.endArray();
         } else if (value instanceof Number || value instanceof Boolean) {
-            json.append(value);
+            json.jsonValue(value.toString());
         } else if (value instanceof CharSequence text) {
-            appendString(json, text);
+            json.value(text.toString());
         } else {
             throw new IllegalArgumentException("no JSON for " + value.getClass().getName());
         }
-    }
-
-    private static void appendObject(StringBuilder json, Map<?, ?> object) {
-        json.append('{');
-        String separator = "";
-        for (Map.Entry<?, ?> member : object.entrySet()) {
-            json.append(separator);
-            appendString(json, (CharSequence) member.getKey());
-            json.append(':');
-            append(json, member.getValue());
-            separator = ",";
-        }
-        json.append('}');
-    }
-
-    private static void appendArray(StringBuilder json, List<?> array) {
-        json.append('[');
-        String separator = "";
-        for (Object element : array) {
-            json.append(separator);
-            append(json, element);
-            separator = ",";
-        }
-        json.append(']');
-    }
-
-    private static void appendString(StringBuilder json, CharSequence text) {
-        json.append('"');
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            switch (c) {
-                case '"' -> json.append("\\\"");
-                case '\\' -> json.append("\\\\");
-                case '\n' -> json.append("\\n");
-                case '\r' -> json.append("\\r");
-                case '\t' -> json.append("\\t");
-                default -> {
-                    if (EscapingOutput.isControl(c)) {
-                        json.append(EscapingOutput.escape(c));
-                    } else {
-                        json.append(c);
-                    }
-                }
-            }
-        }
-        json.append('"');
     }
 }

@@ -35,6 +35,9 @@ class JsonTest {
                 Arguments.of("line\nreturn\rtab\t", "\"line\\nreturn\\rtab\\t\""),
                 Arguments.of("escape \u001b[31m", "\"escape \\u001b[31m\""),
                 Arguments.of("separators \u2028\u2029", "\"separators \\u2028\\u2029\""),
+                Arguments.of(Json.object("\u009b", "\u007f\u202e\u2066"), "{\"\\u009b\":\"\\u007f\\u202e\\u2066\"}"),
+                Arguments.of(Long.MAX_VALUE, "9223372036854775807"),
+                Arguments.of("<a href='x'>&=", "\"<a href='x'>&=\""),
                 Arguments.of("größer 😀", "\"größer 😀\""));
     }
 
