@@ -16,8 +16,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-@DisplayName("quorate server --show-config")
+@DisplayName("quorate server --show-config or --check")
 class ShowConfigTest {
     @TempDir
     Path directory;
@@ -50,15 +52,17 @@ class ShowConfigTest {
         Ran ran = show("");
 
         assertEquals(new Ran(0, ran.out(), ""), ran);
+        assertEquals(new Ran(0, "", ""), run("server --check --config node.yaml"));
         assertFalse(Files.exists(directory.resolve("data")));
     }
 
-    @Test
-    @DisplayName("prints the values, and then fails with every file that a node would refuse")
-    void missing() {
-        Ran ran = show(" --set auth.admin_file=nope --set tls.key_file=nope2");
+    @ParameterizedTest
+    @CsvSource({"'', 0", "--check, 2"})
+    @DisplayName("prints the values and names every file that a node would refuse, but fails only with --check")
+    void missing(String check, int exitCode) {
+        Ran ran = show(" --set auth.admin_file=nope --set tls.key_file=nope2 " + check);
 
-        assertEquals(ExitCode.USAGE, ran.exitCode());
+        assertEquals(exitCode, ran.exitCode());
         assertTrue(ran.out().contains("tls.key_file = nope2"), ran.out());
         assertTrue(ran.err().contains("auth.admin_file names a file that does not exist"), ran.err());
         assertTrue(ran.err().contains("nope2 does not exist"), ran.err());
@@ -76,7 +80,7 @@ class ShowConfigTest {
     @Test
     @DisplayName("names the cause, and no Java class, if a file is a directory")
     void unreadable() {
-        for (Ran ran : new Ran[] {show(" --set auth.admin_file=" + directory), run("server --config certs")}) {
+        for (Ran ran : new Ran[] {show(" --check --set auth.admin_file=" + directory), run("server --config certs")}) {
             assertEquals(ExitCode.USAGE, ran.exitCode());
             assertTrue(ran.err().contains("cannot be read") && !ran.err().contains("java."), ran.err());
         }

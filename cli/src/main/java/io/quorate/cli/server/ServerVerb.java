@@ -54,8 +54,14 @@ public final class ServerVerb extends Verb {
     @Option(
             names = "--show-config",
             description =
-                    "Print every key with its value and origin, and exit. Exit code 0 if a node would accept the configuration and the files that it names.")
+                    "Print every key with its value and origin, and exit. Exit code 0 if a node would accept the values. Files that it would refuse cause only a warning.")
     private boolean showConfig;
+
+    @Option(
+            names = "--check",
+            description =
+                    "Check the configuration and the files that it names, and exit. Exit code 2 if a node would refuse them.")
+    private boolean check;
 
     @SuppressWarnings("NullAway.Init") // picocli sets the default
     @Option(
@@ -80,9 +86,9 @@ public final class ServerVerb extends Verb {
                                 .stripTrailing());
             }
             NodeConfig checked = NodeConfigLoader.load(config, context.environment(), overrides);
-            if (showConfig) {
+            if (showConfig || check) {
                 terminal().flush();
-                ConfiguredFiles.check(checked).forEach(warning -> terminal().error("warning: " + warning));
+                warningsAboutFiles(checked).forEach(warning -> terminal().error("warning: " + warning));
             } else {
                 run(checked);
             }
@@ -94,6 +100,18 @@ public final class ServerVerb extends Verb {
                     String.join("; ", e.problems()),
                     "docs/reference/configuration.md has every key; --show-config shows where values come from",
                     e);
+        }
+    }
+
+    private List<String> warningsAboutFiles(NodeConfig config) {
+        try {
+            return ConfiguredFiles.check(config);
+        } catch (ConfigException unusable) {
+            if (check) {
+                throw unusable;
+            }
+            // People also look at a configuration where its secrets are not mounted.
+            return unusable.problems();
         }
     }
 
