@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Gives each record its effect exactly once, however often it is delivered. Pass it to {@link Consumer#runBatches}.
@@ -16,7 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * process has moved the checkpoint meanwhile. So a former owner that wakes up in the middle of its work doubles nothing.
  *
  * <p>A store can go back while the consumer runs, by a restore or by a failover to a lagging replica. The handler then
- * throws instead of leaving a hole. Thread-safe if the store and the effect are.
+ * throws instead of leaving a hole. If the store is only behind the commit at which a group goes on, the handler logs a
+ * warning, since a reset forwards looks the same; see {@link #strict}. Thread-safe if the store and the effect are.
  *
  * @param <T> an open transaction of the store
  */
@@ -36,13 +39,29 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
         }
     }
 
+    private static final Logger LOG = LoggerFactory.getLogger(IdempotentHandler.class);
+
     private final Map<TopicPartition, Reached> reached = new ConcurrentHashMap<>();
     private final CheckpointStore<T> store;
     private final Effect<T> effect;
+    private final boolean strict;
 
     public IdempotentHandler(CheckpointStore<T> store, Effect<T> effect) {
+        this(store, effect, false);
+    }
+
+    private IdempotentHandler(CheckpointStore<T> store, Effect<T> effect, boolean strict) {
         this.store = requireNonNull(store, "store");
         this.effect = requireNonNull(effect, "effect");
+        this.strict = strict;
+    }
+
+    /**
+     * Returns a handler that also throws if the store is behind the commit at which the group goes on. After a reset
+     * forwards, the application must then {@linkplain Consumer#seek seek} to the offset that the exception names.
+     */
+    public IdempotentHandler<T> strict() {
+        return new IdempotentHandler<>(store, effect, true);
     }
 
     /**
@@ -81,19 +100,26 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
     }
 
     /** Other holes are the application's choice: it has accepted a gap, has sought, or has left records out. */
-    private static void checkNoHole(Optional<Checkpoint> stored, long known, ConsumedRecord next) {
+    private void checkNoHole(Optional<Checkpoint> stored, long known, ConsumedRecord next) {
         Optional<Checkpoint> ofTopic = stored.filter(at -> at.groupId() == 0 || at.groupId() == next.groupId());
         long offset = ofTopic.map(Checkpoint::nextOffset).orElse(0L);
         // A commit says nothing about a store that has no checkpoint: it may be the group's start.
         long expected = ofTopic.isPresent() ? Math.max(known, next.origin().offset()) : known;
-        if (offset < Math.min(expected, next.offset())) {
-            // Only the group's commit is ahead, which it also is after a reset or behind records that were left out.
-            String skip = offset >= known ? ". If they were skipped on purpose, seek to offset " + next.offset() : "";
-            throw new IllegalStateException("the store lacks the records " + offset + " to " + (next.offset() - 1)
-                    + " of " + next.partition() + ", which the consumer has passed; it may have been restored. To catch"
-                    + " up, open a new consumer with ConsumerConfig.withCheckpoints, or seek to offset " + offset
-                    + skip);
+        if (offset >= Math.min(expected, next.offset())) {
+            return;
         }
+        String hole = "the store lacks the records " + offset + " to " + (next.offset() - 1) + " of " + next.partition()
+                + ", which the consumer has passed; it may have been restored";
+        if (offset < known || strict) {
+            String skip = offset >= known ? ". If they were skipped on purpose, seek to offset " + next.offset() : "";
+            throw new IllegalStateException(hole + ". To catch up, open a new consumer with"
+                    + " ConsumerConfig.withCheckpoints, or seek to offset " + offset + skip);
+        }
+        // Only the group's commit is ahead, which it also is after a reset or behind records that were left out.
+        LOG.warn(
+                "{}, or the group was reset forwards. The handler goes on without them. With"
+                        + " ConsumerConfig.withCheckpoints it would catch up, and with IdempotentHandler.strict() stop",
+                hole);
     }
 
     private boolean applyAfter(Optional<Checkpoint> stored, long known, List<ConsumedRecord> records) throws Exception {

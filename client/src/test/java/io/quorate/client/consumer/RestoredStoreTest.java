@@ -7,6 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.wire.RecordHeader;
 import java.time.Duration;
@@ -18,6 +22,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 @DisplayName("An idempotent handler behind a consumer")
 class RestoredStoreTest extends ConsumerFixture {
@@ -94,29 +99,45 @@ class RestoredStoreTest extends ConsumerFixture {
     }
 
     @Test
-    @DisplayName("notices a store that is behind the commit at which its group goes on")
-    void behindTheGroup() {
+    @DisplayName("goes on after a reset forwards, and warns once of the records that its store lacks")
+    void resetForwards() throws Exception {
         append(0, 4);
         booked.add(0L);
         coordinator.assign(grant(0, 7).setCommitted(3));
         Consumer member = client.consumer("billing", TOPIC, config);
+        Logger logger = (Logger) LoggerFactory.getLogger(IdempotentHandler.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        logger.setLevel(Level.WARN);
+        try {
+            handler.handle(next(member));
+            append(0, 1);
+            handler.handle(next(member));
+        } finally {
+            logger.detachAppender(log);
+            logger.setLevel(null);
+        }
 
-        assertThrows(IllegalStateException.class, () -> handler.handle(next(member)));
+        assertEquals(List.of(0L, 3L, 4L), booked);
+        assertEquals(1, log.list.size(), log.list.toString());
+        assertTrue(log.list.toString().contains("lacks the records 1 to 2 of orders/0"), log.list.toString());
     }
 
     @Test
-    @DisplayName("names the seek that gets past records which its group has skipped on purpose")
-    void skippedByTheGroup() throws Exception {
+    @DisplayName("if it is strict, refuses a store that is behind its group, and names the seek that goes on")
+    void strictBehindTheGroup() throws Exception {
         append(0, 4);
         booked.add(0L);
         coordinator.assign(grant(0, 7).setCommitted(3));
         Consumer member = client.consumer("billing", TOPIC, config);
-        String message = assertThrows(IllegalStateException.class, () -> handler.handle(next(member)))
+        IdempotentHandler<List<Long>> strict = handler.strict();
+        String message = assertThrows(IllegalStateException.class, () -> strict.handle(next(member)))
                 .getMessage();
         assertTrue(message.endsWith("on purpose, seek to offset 3"), message);
 
         member.seek(FIRST, Position.offset(3));
-        handler.handle(next(member));
+        strict.handle(next(member));
 
         assertEquals(List.of(0L, 3L), booked);
     }
