@@ -330,6 +330,27 @@ class GroupConsumerTest extends ConsumerFixture {
     }
 
     @Test
+    @DisplayName("commits the other checkpoints if one is of a topic that it has reported as deleted")
+    void checkpointOfDeletedTopic() {
+        GroupConsumer member = join(config.withCommitMode(CommitMode.MANUAL));
+        read(member, 2);
+        coordinator.commitRefusals.add(refusal("UNKNOWN_TOPIC", Map.of("topic", FakeCluster.TOPIC)));
+        member.commit();
+        coordinator.assign(grant(1, 8));
+        idleUntil(member, () -> heard.containsAll(List.of("lost [orders/0]", "assigned [orders/1]")));
+        idleUntil(member, () -> events.contains("release 0"));
+
+        member.commit(List.of(new Checkpoint(FIRST, 1, 1), new Checkpoint(FIRST, 0, 1), new Checkpoint(SECOND, 2, 5)));
+
+        assertEquals(List.of("release 0", "commit 1@5"), events);
+        List<Checkpoint> ofNewerTopic = List.of(new Checkpoint(FIRST, 9, 1));
+        assertEquals(
+                "NOT_OWNER",
+                assertThrows(QuorateException.class, () -> member.commit(ofNewerTopic))
+                        .reason());
+    }
+
+    @Test
     @DisplayName("with manual commits stores where \"latest\" was, and nothing else by itself")
     void manual() {
         append(0, 3);

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 
 /**
  * Opens and closes the cursors of a consumer as its claims change, and tells the application's listener. Polling thread
- * only, except {@link #all}.
+ * only, except {@link #all} and {@link #isOfDeletedTopic}.
  */
 final class Cursors {
     private final ConsumerParts parts;
@@ -37,6 +37,8 @@ final class Cursors {
     private final Set<Claim> changed = new LinkedHashSet<>();
     /** The partitions that existed at the start or were read since, and where the consumer left them. */
     private final Map<TopicPartition, Checkpoint> known = new HashMap<>();
+    /** The partitions that were last given up because their topic was deleted, and their group ids. */
+    private final Map<TopicPartition, Long> deleted = new ConcurrentHashMap<>();
 
     Cursors(ConsumerParts parts, Assigner assigner, List<TopicInfo> topics) {
         this.parts = parts;
@@ -53,6 +55,10 @@ final class Cursors {
     /** The assigned partitions. Any thread may read the map. */
     Map<TopicPartition, Cursor> all() {
         return cursors;
+    }
+
+    boolean isOfDeletedTopic(Checkpoint checkpoint) {
+        return checkpoint.groupId() <= deleted.getOrDefault(checkpoint.partition(), -1L);
     }
 
     /** Carries out the changes that the assigner has posted. */
@@ -155,6 +161,11 @@ final class Cursors {
     }
 
     private void close(Claim claim) {
+        if (claim.isDeleted()) {
+            deleted.put(claim.partition(), claim.groupId());
+        } else {
+            deleted.remove(claim.partition());
+        }
         requireNonNull(cursors.remove(claim.partition())).close();
         if (claim.processedOffset() != Claim.NONE) {
             known.put(claim.partition(), new Checkpoint(claim.partition(), claim.groupId(), claim.processedOffset()));

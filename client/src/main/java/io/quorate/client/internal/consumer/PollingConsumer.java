@@ -7,6 +7,7 @@ import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.Consumer;
 import io.quorate.client.consumer.Progress;
@@ -238,6 +239,11 @@ public class PollingConsumer implements Consumer {
 
     protected final Optional<Claim> claimOf(TopicPartition partition) {
         return Optional.ofNullable(cursors.all().get(partition)).map(Cursor::claim);
+    }
+
+    /** Whether the consumer has given the checkpoint's partition up because its topic was deleted. */
+    protected final boolean isOfDeletedTopic(Checkpoint checkpoint) {
+        return cursors.isOfDeletedTopic(checkpoint);
     }
 
     protected final List<Claim> claims() {

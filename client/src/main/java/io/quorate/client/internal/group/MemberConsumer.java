@@ -56,10 +56,11 @@ final class MemberConsumer extends PollingConsumer implements GroupConsumer {
         for (Checkpoint checkpoint : checkpoints) {
             Optional<Claim> claim = claimOf(checkpoint.partition())
                     .filter(owned -> checkpoint.groupId() == 0 || checkpoint.groupId() == owned.groupId());
-            if (claim.isEmpty()) {
+            if (claim.isPresent()) {
+                offsets.merge(claim.get(), checkpoint.nextOffset(), Math::max);
+            } else if (!isOfDeletedTopic(checkpoint)) {
                 return CompletableFuture.failedFuture(Membership.notOwner(checkpoint.partition()));
             }
-            offsets.merge(claim.get(), checkpoint.nextOffset(), Math::max);
         }
         return group.commit(offsets);
     }
