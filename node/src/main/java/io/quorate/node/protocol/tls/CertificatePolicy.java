@@ -3,20 +3,18 @@ package io.quorate.node.protocol.tls;
 
 import io.quorate.wire.tls.Identities;
 import io.quorate.wire.tls.NameConstraints;
-import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * Decides on the certificates of peers and users, in the same way for all ports. The JDK checks the chain; this class
  * then refuses or tolerates each {@link Flaw}. Thread-safe.
  */
-final class CertificatePolicy extends X509ExtendedTrustManager {
+final class CertificatePolicy extends TrustDecorator {
     /** A refusal whose message has the whole cause. */
     static final class Refused extends CertificateException {
         private static final long serialVersionUID = 1L;
@@ -26,11 +24,6 @@ final class CertificatePolicy extends X509ExtendedTrustManager {
         }
     }
 
-    private interface Check {
-        void run() throws CertificateException;
-    }
-
-    private final X509ExtendedTrustManager jdk;
     private final Authorities authorities;
     private final List<X509Certificate> ownAuthorities;
     private final String cluster;
@@ -45,7 +38,7 @@ final class CertificatePolicy extends X509ExtendedTrustManager {
             String cluster,
             boolean strict,
             ToleratedFlaws tolerated) {
-        this.jdk = jdk;
+        super(jdk);
         this.authorities = authorities;
         this.ownAuthorities = ownAuthorities;
         this.cluster = cluster;
@@ -61,7 +54,8 @@ final class CertificatePolicy extends X509ExtendedTrustManager {
                 .findFirst();
     }
 
-    private void check(X509Certificate[] shown, Check byJdk) throws CertificateException {
+    @Override
+    void check(X509Certificate[] shown, Check byJdk) throws CertificateException {
         try {
             byJdk.run();
         } catch (RuntimeException unexpected) {
@@ -108,44 +102,5 @@ final class CertificatePolicy extends X509ExtendedTrustManager {
 
     private boolean isNode(X509Certificate certificate) {
         return Identities.nodeOf(certificate, cluster).isPresent();
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String exchange) throws CertificateException {
-        check(chain, () -> jdk.checkClientTrusted(chain, exchange));
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String exchange, Socket socket)
-            throws CertificateException {
-        check(chain, () -> jdk.checkClientTrusted(chain, exchange, socket));
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String exchange, SSLEngine engine)
-            throws CertificateException {
-        check(chain, () -> jdk.checkClientTrusted(chain, exchange, engine));
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String exchange) throws CertificateException {
-        check(chain, () -> jdk.checkServerTrusted(chain, exchange));
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String exchange, Socket socket)
-            throws CertificateException {
-        check(chain, () -> jdk.checkServerTrusted(chain, exchange, socket));
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String exchange, SSLEngine engine)
-            throws CertificateException {
-        check(chain, () -> jdk.checkServerTrusted(chain, exchange, engine));
-    }
-
-    @Override
-    public X509Certificate[] getAcceptedIssuers() {
-        return jdk.getAcceptedIssuers();
     }
 }

@@ -2,19 +2,17 @@
 package io.quorate.node.protocol.tls;
 
 import com.google.common.base.Throwables;
-import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * Notes on a failed check of a client's certificate which one it was. A failed handshake has no session that could
  * tell. Thread-safe.
  */
-public final class RefusedCertificates extends X509ExtendedTrustManager {
+public final class RefusedCertificates extends TrustDecorator {
     /** A suppressed exception, because TLS picks its alert by the type and cause of the check's own exception. */
     private static final class Note extends Exception {
         private static final long serialVersionUID = 1L;
@@ -27,14 +25,8 @@ public final class RefusedCertificates extends X509ExtendedTrustManager {
         }
     }
 
-    private interface Check {
-        void run() throws CertificateException;
-    }
-
-    private final X509ExtendedTrustManager trust;
-
     RefusedCertificates(X509ExtendedTrustManager trust) {
-        this.trust = trust;
+        super(trust);
     }
 
     /** Returns the certificate because of which a handshake has failed, if Java can read it. None of its contents is verified. */
@@ -56,51 +48,13 @@ public final class RefusedCertificates extends X509ExtendedTrustManager {
         }
     }
 
-    private static void noting(X509Certificate[] chain, Check check) throws CertificateException {
+    @Override
+    void check(X509Certificate[] chain, Check check) throws CertificateException {
         try {
             check.run();
         } catch (CertificateException refused) {
             refused.addSuppressed(new Note(chain[0]));
             throw refused;
         }
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        noting(chain, () -> trust.checkClientTrusted(chain, authType));
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
-            throws CertificateException {
-        noting(chain, () -> trust.checkClientTrusted(chain, authType, socket));
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
-            throws CertificateException {
-        noting(chain, () -> trust.checkClientTrusted(chain, authType, engine));
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        trust.checkServerTrusted(chain, authType);
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
-            throws CertificateException {
-        trust.checkServerTrusted(chain, authType, socket);
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
-            throws CertificateException {
-        trust.checkServerTrusted(chain, authType, engine);
-    }
-
-    @Override
-    public X509Certificate[] getAcceptedIssuers() {
-        return trust.getAcceptedIssuers();
     }
 }
