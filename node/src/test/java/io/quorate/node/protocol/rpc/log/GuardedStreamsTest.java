@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
@@ -14,6 +15,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.cluster.security.AccessChanges;
 import io.quorate.node.cluster.security.AuditEvent;
 import io.quorate.node.cluster.security.AuditEvent.Outcome;
 import io.quorate.node.cluster.security.Operation;
@@ -25,6 +27,7 @@ import io.quorate.node.door.login.Origin;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.testing.FakeSecurity;
 import io.quorate.v1.AppendLaneRequest;
+import io.quorate.v1.AppendRequest;
 import io.quorate.v1.AppendSessionOpen;
 import io.quorate.v1.GetTailRequest;
 import io.quorate.v1.LogServiceGrpc;
@@ -202,6 +205,41 @@ class GuardedStreamsTest {
     }
 
     @Test
+    @DisplayName("is reported once in the mode observe if it is a single Append without the right")
+    void singleAppendInObserve() {
+        change(new AccessChange.SetMode(SecurityMode.OBSERVE, "admin"));
+
+        var call = appendOnce("hidden", 0);
+        commitAll();
+
+        assertEquals(Status.Code.OK, call.status.getCode());
+        assertEquals(
+                List.of("Append"),
+                security.audited.stream().map(AuditEvent::action).toList());
+    }
+
+    @Test
+    @DisplayName("is charged for a single Append that has waited for its topic only if the partition gets the batch")
+    void singleAppendsThatWait() {
+        change(AccessChanges.quota("ann", 1_000, -1, -1, -1));
+        port.node.asksLeader = true;
+        var calls = List.of(appendOnce("a", 0), appendOnce("a", 7), appendOnce("a", 0), appendOnce("a", 0));
+
+        port.node.waiting.remove(0).accept(Optional.of(Refusal.of(Reason.NO_LEADER, "unsure")));
+        port.node.waiting.forEach(then -> then.accept(Optional.empty()));
+        port.node.appends.get(0).listener().onRefused(Refusal.of(Reason.DISK_FULL, "full"));
+
+        List<Refusal> refusals = calls.stream()
+                .map(call -> ErrorMapping.refusalOf(call.status, call.trailers).orElseThrow())
+                .toList();
+        assertEquals(
+                List.of(Reason.NO_LEADER, Reason.FEATURE_NOT_ENABLED, Reason.DISK_FULL, Reason.QUOTA_EXCEEDED),
+                refusals.stream().map(Refusal::reason).toList());
+        assertTrue(refusals.stream().noneMatch(refusal -> refusal.metadata().containsKey("request_id")));
+        assertEquals(1, port.node.appends.size());
+    }
+
+    @Test
     @DisplayName("is reported once in the mode observe when its login expires")
     void expiryInObserve() {
         change(new AccessChange.SetMode(SecurityMode.OBSERVE, "admin"));
@@ -301,6 +339,19 @@ class GuardedStreamsTest {
                     .build());
         }
         return stream;
+    }
+
+    /** Sends an Append with 2,000 bytes as ann. */
+    private VirtualStream<AppendRequest, ?> appendOnce(String topic, long producerId) {
+        var call = new VirtualStream<>(port, LogServiceGrpc.getAppendMethod(), as("ann"));
+        AppendRequest.Builder request = AppendRequest.newBuilder().setTopic(topic);
+        request.getRecordsBuilder()
+                .setProducerId(producerId)
+                .addRecordsBuilder()
+                .setValue(ByteString.copyFrom(new byte[2_000]));
+        call.send(request.build());
+        call.halfClose();
+        return call;
     }
 
     private static AppendLaneRequest.Builder open(int lane, String topic) {
