@@ -24,7 +24,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,21 +43,6 @@ class ExtentDamageTest {
     private static final int SIMULATED_SEEDS = 250;
     private static final int REAL_SEEDS = 5;
     private static final int GARBAGE = 0xAA;
-
-    /** @param volume empty for the simulated disk */
-    private record Place(Optional<Volume> volume, boolean directIo) {
-        @Override
-        public String toString() {
-            return volume.map(Volume::name).orElse("simulated") + (directIo ? ", direct" : ", cached");
-        }
-    }
-
-    static Stream<Place> places() {
-        return Stream.concat(
-                        Stream.of(Optional.<Volume>empty()),
-                        Stream.of(Volume.values()).map(Optional::of))
-                .flatMap(volume -> Stream.of(new Place(volume, true), new Place(volume, false)));
-    }
 
     private interface Story {
         void tell(RandomLog log, Prng random) throws IOException;
@@ -130,7 +114,7 @@ class ExtentDamageTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("places")
+    @MethodSource("io.quorate.logstore.Place#all")
     @DisplayName("opens without damage wherever its files end")
     void intact(Place place) throws IOException {
         forEachSeed(place, (log, random) -> {
@@ -146,7 +130,7 @@ class ExtentDamageTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("places")
+    @MethodSource("io.quorate.logstore.Place#all")
     @DisplayName("gets all entries back from another replica when extents rot")
     void repaired(Place place) throws IOException {
         forEachSeed(place, (log, random) -> {
@@ -168,7 +152,7 @@ class ExtentDamageTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("places")
+    @MethodSource("io.quorate.logstore.Place#all")
     @DisplayName("keeps every intact entry and uses no offset again when rotten extents are given up")
     void givenUp(Place place) throws IOException {
         forEachSeed(place, (log, random) -> {
@@ -182,7 +166,7 @@ class ExtentDamageTest {
     @Test
     @DisplayName("keeps them too if a block is unreadable, and the power fails while the damage is given up")
     void givenUpInterrupted() throws IOException {
-        forEachSeed(new Place(Optional.empty(), true), (log, random) -> {
+        forEachSeed(Place.SIMULATED, (log, random) -> {
             SimulatedDisk disk = (SimulatedDisk) log.disk();
             List<Frame> frames = log.frames();
             List<Extent> extents = damage(log, random);

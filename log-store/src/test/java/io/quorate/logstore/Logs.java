@@ -25,7 +25,8 @@ final class Logs {
     }
 
     /** Opens a store that uses direct I/O if the configuration and the disk allow it. */
-    static LogStore open(Disk disk, Path directory, LogStoreConfig config, Executor background) {
+    static LogStore open(Disk disk, Path directory, LogStoreConfig wanted, Executor background) {
+        LogStoreConfig config = disk instanceof VolumeDisk real ? real.adapt(wanted) : wanted;
         WriteBuffer buffer = WriteBuffer.of(disk, existing(disk, directory), config, 4096);
         return LogStore.open(disk, directory, IDENTITY, config, background, buffer);
     }

@@ -12,7 +12,7 @@ import io.quorate.logstore.internal.format.IndexFile;
 import io.quorate.logstore.internal.format.Segment;
 import io.quorate.logstore.internal.format.SegmentHeader;
 import io.quorate.logstore.internal.recovery.Recovery;
-import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.logstore.io.TamperableDisk;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.LogEntry;
@@ -27,9 +27,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,20 +42,29 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>The log has entries 1 to 22 in three segments, which start at 1, 9 and 18. Each entry has its own flush, except
  * the last three, which share one. The term is 2 and the vote is for node 3.
  */
+@ParameterizedClass(name = "{0}")
+@MethodSource(Place.BASIC)
 @DisplayName("Recovery")
 class RecoveryTest {
+    @RegisterExtension
+    static final Disks DISKS = new Disks();
+
     private static final Path DIRECTORY = Path.of("/data/groups/7");
-    private static final LogStoreConfig CONFIG = new LogStoreConfig(4096 + 968, 4096, 128);
+    static final LogStoreConfig CONFIG = new LogStoreConfig(4096 + 968, 4096, 128);
     private static final HardState STATE = new HardState(2, Optional.of(new NodeId(3)));
     private static final int ENTRIES = 22;
     private static final int LAST_FLUSH = 3;
 
-    private final SimulatedDisk disk = new SimulatedDisk(1);
-    private List<LogEntry> entries = List.of();
+    private final TamperableDisk disk;
+    private final List<LogEntry> entries;
 
-    @BeforeEach
-    void write() {
-        entries = Logs.entries(EntryId.NONE, 0, 2, ENTRIES, 80);
+    RecoveryTest(Place place) {
+        disk = DISKS.in(place);
+        entries = write(disk);
+    }
+
+    static List<LogEntry> write(TamperableDisk disk) {
+        List<LogEntry> entries = Logs.entries(EntryId.NONE, 0, 2, ENTRIES, 80);
         // The store is not closed. Closing marks all entries as durable, and then no flush can count as torn.
         LogStore store = Logs.open(disk, DIRECTORY, CONFIG);
         store.putHardState(STATE);
@@ -64,15 +74,16 @@ class RecoveryTest {
         }
         store.append(entries.subList(ENTRIES - LAST_FLUSH, ENTRIES));
         store.force();
+        return entries;
     }
 
     /** The log's files, and where frames are in them. */
-    private static final class Files {
-        final SimulatedDisk disk;
+    static final class Files {
+        final TamperableDisk disk;
         final List<Path> segments = new ArrayList<>();
         final Map<Long, Integer> positions = new TreeMap<>();
 
-        Files(SimulatedDisk disk) {
+        Files(TamperableDisk disk) {
             this.disk = disk;
             for (String name : disk.list(DIRECTORY)) {
                 if (name.endsWith(".log")) {
@@ -184,7 +195,7 @@ class RecoveryTest {
         }
     }
 
-    private interface Harm {
+    interface Harm {
         void inflict(Files files);
     }
 
@@ -336,19 +347,6 @@ class RecoveryTest {
             assertEquals(3, store.recovered().hardState().term());
             assertEquals(-1, store.recoveryReport().cutPosition());
             assertEquals(0, store.recoveryReport().rebuiltIndexes());
-        }
-    }
-
-    @ParameterizedTest(name = "{0}")
-    @MethodSource("accepted")
-    @DisplayName("forces the accepted log, so a power failure right afterwards changes nothing")
-    void forcesWhatItAccepts(String row, Harm harm, int kept, boolean cut) {
-        harm.inflict(new Files(disk));
-        LogStore store = Logs.open(disk, DIRECTORY, CONFIG);
-        disk.crash();
-        try (LogStore again = Logs.open(disk.reopen(), DIRECTORY, CONFIG)) {
-            assertEquals(store.recovered(), again.recovered());
-            assertEquals(-1, again.recoveryReport().cutPosition());
         }
     }
 

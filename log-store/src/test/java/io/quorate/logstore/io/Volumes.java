@@ -64,14 +64,21 @@ public final class Volumes implements BeforeAllCallback, AfterAllCallback {
     private Path mount(Volume volume) throws IOException {
         Path point = Files.createDirectories(root.resolve(volume.name()));
         Ran mount = volume == Volume.TMPFS
-                ? run(List.of("mount", "-t", "tmpfs", "-o", "size=" + IMAGE_BYTES, "tmpfs", point.toString()))
+                ? run(List.of(
+                        "mount",
+                        "-t",
+                        "tmpfs",
+                        "-o",
+                        "size=" + IMAGE_BYTES * Volume.values().length,
+                        "tmpfs",
+                        point.toString()))
                 : run(List.of("mount", "-o", "loop", formatted(volume).toString(), point.toString()));
         return mount.exitCode() == 0 ? point : abort("cannot mount " + volume + ": " + mount.output());
     }
 
     private Path formatted(Volume volume) throws IOException {
-        Path image = root.resolve(volume.name() + ".img");
-        Files.deleteIfExists(image);
+        // In memory, so that a force of the file system does not wait for the machine's disk.
+        Path image = directoryOn(Volume.TMPFS).resolve(volume.name() + ".img");
         try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
             file.setLength(IMAGE_BYTES);
         }

@@ -2,11 +2,11 @@
 package io.quorate.logstore.sim;
 
 import io.quorate.logstore.io.ClosedFileException;
-import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.DiskFile;
 import io.quorate.logstore.io.LockedException;
 import io.quorate.logstore.io.NoHandleException;
 import io.quorate.logstore.io.NoSpaceException;
+import io.quorate.logstore.io.TamperableDisk;
 import io.quorate.raft.Prng;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,7 +34,7 @@ import java.util.function.Predicate;
  *
  * <p>The seed decides whether direct I/O uses blocks of 512 or 4096 bytes, or is not supported.
  */
-public final class SimulatedDisk implements Disk {
+public final class SimulatedDisk implements TamperableDisk {
     /** The operations that can get an injected fault. */
     public enum Operation {
         CREATE,
@@ -164,6 +164,7 @@ public final class SimulatedDisk implements Disk {
     // --- controls for tests
 
     /** Cuts the power now. */
+    @Override
     public void crash() {
         synchronized (platter) {
             checkUp();
@@ -199,6 +200,7 @@ public final class SimulatedDisk implements Disk {
     /**
      * Returns the disk for the next run. Without a {@link #crash} this models a killed process, which loses nothing.
      */
+    @Override
     public SimulatedDisk reopen() {
         synchronized (platter) {
             down = true;
@@ -388,6 +390,7 @@ public final class SimulatedDisk implements Disk {
         }
     }
 
+    @Override
     public byte[] contents(Path path) {
         synchronized (platter) {
             SimulatedFile file = platter.seen.get(path);
@@ -399,6 +402,7 @@ public final class SimulatedDisk implements Disk {
     }
 
     /** Durably creates or replaces a file, unnoticed by the code under test. */
+    @Override
     public void plant(Path path, byte[] contents) {
         synchronized (platter) {
             SimulatedFile file = platter.seen.computeIfAbsent(path, p -> platter.newFile());
@@ -406,13 +410,6 @@ public final class SimulatedDisk implements Disk {
             platter.durable.put(path, file);
             makeDirectories(path.getParent());
         }
-    }
-
-    /** Flips the bits of {@code mask} in one byte, durably. */
-    public void corrupt(Path path, int position, int mask) {
-        byte[] contents = contents(path);
-        contents[position] ^= (byte) mask;
-        plant(path, contents);
     }
 
     /**
@@ -451,6 +448,7 @@ public final class SimulatedDisk implements Disk {
     }
 
     /** Durably removes a file, unnoticed by the code under test. */
+    @Override
     public void lose(Path path) {
         synchronized (platter) {
             platter.seen.remove(path);
