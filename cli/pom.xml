@@ -135,6 +135,21 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
+            <!-- Only this jar has the commit. In a library, each commit would make all modules after it compile again. -->
+            <id>commit</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>sh</executable>
+              <arguments>
+                <argument>${project.basedir}/src/assembly/commit</argument>
+                <argument>${project.build.outputDirectory}/META-INF/quorate-commit</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
             <!-- Runs after lib and bin are complete: same phase, but later in this file. -->
             <id>class-data-archive</id>
             <phase>package</phase>

@@ -32,6 +32,10 @@
     <fileSet>
       <directory>${project.basedir}/../deploy/release</directory>
       <outputDirectory>.</outputDirectory>
+      <excludes>
+        <!-- The script "prepare" adapts its links. -->
+        <exclude>README.md</exclude>
+      </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>

@@ -7,10 +7,11 @@ import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.Version;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TextOutput;
+import io.quorate.node.server.ServerVersion;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(name = "version", header = "Show the versions of this command and of the Java that runs it.")
+@Command(name = "version", header = "Show the version and commit of this command, and the version of its Java.")
 final class VersionVerb extends Verb {
     @Mixin
     private final TextOutput output = new TextOutput();
@@ -22,10 +23,13 @@ final class VersionVerb extends Verb {
     @Override
     public Integer call() {
         String java = Runtime.version().toString();
+        String commit = ServerVersion.commit();
         if (output.isJson()) {
-            terminal().println(Json.write(Json.object("version", Version.current(), "java", java)));
+            terminal().println(Json.write(Json.object("version", Version.current(), "java", java, "commit", commit)));
         } else {
-            terminal().println("quorate " + Version.current() + " · Java " + java);
+            terminal()
+                    .println("quorate " + Version.current() + " · Java " + java
+                            + (commit.isEmpty() ? "" : " · commit " + commit));
         }
         return ExitCode.OK;
     }

@@ -232,8 +232,10 @@ class CommandTreeTest {
     @Test
     @DisplayName("prints its version")
     void version() {
-        assertTrue(cli.run("version").out().matches("quorate \\d+\\.\\d+\\.\\d+\\S* · Java \\S+\n"));
-        assertTrue(cli.run("version", "-o", "json").out().matches("\\{\"version\":\"[^\"]+\",\"java\":\"[^\"]+\"}\n"));
+        assertTrue(cli.run("version").out().matches("quorate \\d+\\.\\d+\\.\\d+\\S* · Java \\S+( · commit \\S+)?\n"));
+        assertTrue(cli.run("version", "-o", "json")
+                .out()
+                .matches("\\{\"version\":\"[^\"]+\",\"java\":\"[^\"]+\",\"commit\":\"[^\"]*\"}\n"));
     }
 
     @Test

@@ -57,11 +57,59 @@ class ReleaseIT {
     }
 
     @Test
-    @DisplayName("prints its version")
+    @DisplayName("prints its version, and the commit of its sources")
     void version() throws Exception {
         String version = release.getFileName().toString().substring("quorate-".length());
 
         assertTrue(quorate.run("--version").contains(version));
+        assertTrue(quorate.run("version", "-o", "json").contains("\"commit\":\"" + commit() + "\""));
+    }
+
+    /** What the build has noted. Empty if the sources do not know their commit. */
+    private static String commit() throws IOException {
+        return Files.readString(Path.of("target/classes/META-INF/quorate-commit"))
+                .strip();
+    }
+
+    @Test
+    @DisplayName("has the manual and the public .proto files, and no link that leads nowhere")
+    void manual() throws IOException {
+        assertEquals(filesIn(Path.of("../docs")), filesIn(release.resolve("docs")));
+        assertEquals(
+                filesIn(Path.of("../proto/src/main/protobuf")).stream()
+                        .filter(file -> file.startsWith("quorate/v1"))
+                        .toList(),
+                filesIn(release.resolve("proto")));
+
+        assertTrue(linksIn(Path.of("README.md")).contains(release.resolve("docs/guides/operations.md")));
+        assertTrue(linksIn(Path.of("docs/reference/groups.md"))
+                .contains(release.resolve("proto/quorate/v1/group_service.proto")));
+        for (Path page : filesIn(release)) {
+            if (page.toString().endsWith(".md")) {
+                for (Path target : linksIn(page)) {
+                    assertTrue(target.startsWith(release) && Files.exists(target), page + " links to " + target);
+                }
+            }
+        }
+    }
+
+    private static List<Path> filesIn(Path root) throws IOException {
+        try (Stream<Path> files = Files.walk(root)) {
+            return files.filter(Files::isRegularFile)
+                    .map(root::relativize)
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    /** The files that a page of the release links to. Code is left out. */
+    private List<Path> linksIn(Path page) throws IOException {
+        String prose = Files.readString(release.resolve(page)).replaceAll("(?s)```.*?```", "");
+        return Pattern.compile("]\\((?![a-z]+:)([^)#\\s]+)")
+                .matcher(prose)
+                .results()
+                .map(link -> release.resolve(page).resolveSibling(link.group(1)).normalize())
+                .toList();
     }
 
     @Test
