@@ -255,7 +255,7 @@ public sealed interface PeerMessage {
      * @param committed the last entry that the sender knows to be committed; {@link EntryId#NONE} if there is none
      * @param firstIndex the first index in the sender's log
      * @param intactEnd the index after the sender's last intact entry if its log is damaged too; otherwise 0
-     * @param youngEnd the index after the last young entry of a damaged log; 0 if there is none
+     * @param logEnd the index after the sender's last entry, or last young entry if its log is damaged; 0 if unknown
      * @param entries the requested entries from the first one on, as far as they are committed and fit
      */
     record RepairReply(
@@ -264,7 +264,7 @@ public sealed interface PeerMessage {
             EntryId committed,
             long firstIndex,
             long intactEnd,
-            long youngEnd,
+            long logEnd,
             List<LogEntry> entries)
             implements Repair {
         public RepairReply {

@@ -156,6 +156,26 @@ class RotBeforeYoungTest {
     }
 
     @Test
+    @DisplayName("uses no offset again although the only intact replica lags behind the damage")
+    void wholePeerLags() {
+        fill(3);
+        cluster.node(3).kill();
+        for (int i = RECORDS; i < RECORDS + 3; i++) {
+            cluster.append(orders, plain("record " + i));
+        }
+        for (VirtualNode node : List.of(cluster.node(1), cluster.node(2))) {
+            restartSettled(node);
+            node.kill();
+            rot(node, RECORDS, 0xAA);
+        }
+        cluster.all().forEach(VirtualNode::start);
+
+        assertEquals(new LostRecords(RECORDS, RESERVED), acceptLoss(cluster.node(1)));
+
+        assertEquals(RESERVED, cluster.append(orders, plain("more")).baseOffset);
+    }
+
+    @Test
     @DisplayName("starts on the replica whose young entries reach furthest, although its damage starts earliest")
     void youngGoFirst() {
         List<LogEntry> before = fill(3);

@@ -163,7 +163,7 @@ public final class RepairCodec {
                 .setCommittedIndex(reply.committed().index())
                 .setFirstIndex(reply.firstIndex())
                 .setIntactEnd(reply.intactEnd())
-                .setYoungEnd(reply.youngEnd());
+                .setLogEnd(reply.logEnd());
         if (!reply.entries().isEmpty()) {
             frame.setFromIndex(reply.entries().get(0).index());
             reply.entries().forEach(entry -> frame.addEntries(PeerCodec.encode(entry)));
@@ -210,7 +210,7 @@ public final class RepairCodec {
                 committed,
                 PeerCodec.positive("first_index", reply.getFirstIndex()),
                 PeerCodec.notNegative("intact_end", reply.getIntactEnd()),
-                PeerCodec.notNegative("young_end", reply.getYoungEnd()),
+                PeerCodec.notNegative("log_end", reply.getLogEnd()),
                 entries(reply));
     }
 

@@ -77,7 +77,7 @@ record DamagedLog(GroupName name, LogStore store, long term, long committedIndex
     /**
      * Replaces the damaged entries with markers at the same indexes. Only if {@link LossCheck} allows it.
      *
-     * @param hasWholePeer whether a replica with an intact log answers. It has not been compared with a log whose end
+     * @param hasWholePeer whether an intact log reaches into the damage. It has not been compared with a log whose end
      *     is unknown, so it may have the damaged entries. Only that end is given up then
      */
     LostRecords giveUp(Damage damage, boolean hasWholePeer) {

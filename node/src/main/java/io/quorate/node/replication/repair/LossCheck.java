@@ -19,11 +19,11 @@ final class LossCheck {
 
     /**
      * @param intact see {@link PeerMessage.RepairReply#intactEnd}; 0 if the log is whole
-     * @param young see {@link PeerMessage.RepairReply#youngEnd}
+     * @param last see {@link PeerMessage.RepairReply#logEnd}
      */
-    record End(long intact, long young) {
+    record End(long intact, long last) {
         long kept() {
-            return Math.max(intact, young);
+            return Math.max(intact, last);
         }
 
         boolean isOfWholeLog() {
@@ -54,7 +54,7 @@ final class LossCheck {
 
     void onReply(NodeId peer, PeerMessage.RepairReply reply) {
         silent.remove(peer);
-        ends.put(peer, new End(reply.intactEnd(), reply.youngEnd()));
+        ends.put(peer, new End(reply.intactEnd(), reply.logEnd()));
     }
 
     void onTimeout(NodeId peer) {
@@ -62,8 +62,9 @@ final class LossCheck {
         ends.remove(peer);
     }
 
-    boolean hasWholePeer() {
-        return ends.values().stream().anyMatch(End::isOfWholeLog);
+    /** Whether a replica with an intact log may have this entry. An older release does not tell where its log ends. */
+    boolean wholePeerMayHave(long index) {
+        return ends.values().stream().anyMatch(end -> end.isOfWholeLog() && (end.last() == 0 || end.last() > index));
     }
 
     /** Names the silent peers that may still have the entries; empty if all of them are among {@code gone}. */
@@ -93,7 +94,8 @@ final class LossCheck {
             return Optional.of("a majority of the replicas is whole: this one is repaired when they have a leader");
         }
         return ends.entrySet().stream()
-                .filter(other -> !gone.contains(other.getKey().value()))
+                .filter(other -> !other.getValue().isOfWholeLog()
+                        && !gone.contains(other.getKey().value()))
                 .filter(other -> BY_REACH.compare(other.getValue(), end) > 0
                         || BY_REACH.compare(other.getValue(), end) == 0
                                 && other.getKey().compareTo(self) < 0)

@@ -129,7 +129,7 @@ final class RepairSource {
                             committed,
                             replica.firstReadableIndex(),
                             0,
-                            0,
+                            replica.core().lastIndex() + 1,
                             entries));
         }
     }

@@ -439,7 +439,7 @@ final class ReplicaRepair {
         phase = Phase.MENDING;
         noPeerHasEntries = false;
         progress = "gives up the lost records";
-        boolean hasWholePeer = lossCheck.hasWholePeer();
+        boolean hasWholePeer = lossCheck.wholePeerMayHave(damage.firstIndex());
         tasks.run(
                 () -> {
                     try {
