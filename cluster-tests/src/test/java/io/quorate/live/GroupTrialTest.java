@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Eight members as processes share twelve partitions that are being written. Every few seconds one of them is killed,
- * stopped with SIGSTOP, or restarted. The command is in docs/guides/consumers.md.
+ * stopped with SIGSTOP, or restarted. The command is in docs/internals/testing.md.
  */
 @DisplayName("A group whose members are killed, paused and restarted")
 @EnabledIfSystemProperty(

@@ -31,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures how a user at ten times its quota changes another user's latency (docs/guides/quotas.md). Rounds with and
+ * Measures how a user at ten times its quota changes another user's latency (docs/internals/testing.md). Rounds with and
  * without the storm alternate, so that both see the same machine. A latency counts from the moment at which its record
  * was due.
  */

@@ -26,6 +26,7 @@ import java.util.regex.Pattern;
 final class GuideCluster implements AutoCloseable {
     private static final Pattern PORTS = Pattern.compile("(client|http)\\.listen: \"127\\.0\\.0\\.1:(\\d+)\"");
     private static final Map<String, Integer> USUAL_PORTS = Map.of("client", 7400, "http", 7600);
+    private static final String END_JOBS = "trap 'kill $(jobs -pr) 2>/dev/null || true' EXIT\n";
     private static final int NODES = 3;
     /** As for the live tests: on a machine that is busy with other things everything takes longer. */
     private static final int PATIENCE = Integer.getInteger("live.patience", 1);
@@ -41,7 +42,11 @@ final class GuideCluster implements AutoCloseable {
     GuideCluster(Path directory) throws IOException {
         this.directory = directory;
         Files.createDirectories(directory.resolve("bin"));
-        Files.createSymbolicLink(directory.resolve("bin/quorate"), ShippedLauncher.in(directory));
+        Path launcher = ShippedLauncher.in(directory);
+        Files.createSymbolicLink(directory.resolve("bin/quorate"), launcher);
+        Files.createSymbolicLink(
+                Files.createDirectories(directory.resolve("cli/target")).resolve("quorate"),
+                launcher.getParent().getParent());
         Files.copy(Pages.ROOT.resolve("README.md"), directory.resolve("README.md"));
         dev = builder("bin/quorate dev --port 0 --jvm=-XX:TieredStopAtLevel=1 --set raft.tick_ms="
                         + PATIENCE * TICK_MILLIS)
@@ -83,10 +88,10 @@ final class GuideCluster implements AutoCloseable {
         return directory;
     }
 
-    /** Runs a block in a shell and returns its output. The first command that fails ends it. */
+    /** Runs a block in a shell and returns its output. The first command that fails ends it and its jobs. */
     String run(String block) throws IOException, InterruptedException {
         File output = Files.createTempFile(directory, "block", ".out").toFile();
-        Process shell = builder(here(block)).redirectOutput(output).start();
+        Process shell = builder(END_JOBS + here(block)).redirectOutput(output).start();
         boolean ended = shell.waitFor(BLOCK_SECONDS, TimeUnit.SECONDS);
         if (!ended) {
             List<ProcessHandle> all = new ArrayList<>(shell.descendants().toList());
@@ -108,7 +113,13 @@ final class GuideCluster implements AutoCloseable {
         Map<String, String> environment = builder.environment();
         environment.keySet().removeIf(name -> name.startsWith("QUORATE_"));
         environment.put("JAVA_HOME", System.getProperty("java.home"));
-        environment.put("PATH", directory.resolve("bin") + File.pathSeparator + environment.get("PATH"));
+        environment.put(
+                "PATH",
+                String.join(
+                        File.pathSeparator,
+                        directory.resolve("bin").toString(),
+                        Path.of(System.getProperty("java.home"), "bin").toString(),
+                        environment.get("PATH")));
         return builder;
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,40 +17,31 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicContainer;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the code blocks of all guides on one cluster. A block that cannot run here has {@code <!-- not run: the reason
+ * Runs the code blocks of all pages for users on one cluster. A block that cannot run here has {@code <!-- not run: the reason
  * -->} in the line above it.
  */
 @DisplayName("The guides")
 @EnabledOnOs(OS.LINUX)
 @Timeout(600)
-@Tag("guides")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class GuidesTest {
-    /** The README comes last: it kills a node. */
-    private static final List<String> GUIDES = List.of(
-            "docs/guides/java-client.md",
-            "docs/guides/other-clients.md",
-            "docs/guides/consumers.md",
-            "docs/reference/groups.md",
-            "docs/guides/http.md",
-            "docs/guides/test-kit.md",
-            "docs/guides/guarantees.md",
-            "docs/reference/cli.md",
-            "docs/reference/configuration.md",
-            "docs/reference/errors.md",
-            "docs/reference/metrics.md",
-            "docs/reference/time.md",
-            "docs/guides/tls.md",
-            "docs/guides/operations.md",
-            "README.md");
+    private static final Path README = Pages.ROOT.resolve("README.md");
+    private static final Path TUTORIAL = Pages.ROOT.resolve("docs/guides/tutorial.md");
+
+    /** The first line of a program that the reader saves under this name. */
+    private static final Pattern FILE_NAME = Pattern.compile("// (\\S+\\.java)\n");
 
     /** This block is skipped, because the test has already started the cluster on other ports. */
     private static final Pattern STARTS_THE_CLUSTER = Pattern.compile("\\s*bin/quorate dev\\s*(#.*)?\\s*");
@@ -76,25 +68,54 @@ class GuidesTest {
         }
     }
 
-    @TestFactory
-    @DisplayName("have commands and programs that do what the text says")
-    Stream<DynamicContainer> guides() {
-        return GUIDES.stream().map(guide -> DynamicContainer.dynamicContainer(guide, blocks(guide)));
+    /** Saves the programs, and runs all commands in one shell, because later steps use the jobs of earlier ones. */
+    @Test
+    @Order(1)
+    @DisplayName("have a tutorial whose application loses and doubles no order when a node is killed")
+    void tutorial() throws Exception {
+        StringBuilder session = new StringBuilder();
+        for (CodeBlock block : CodeBlock.of(TUTORIAL)) {
+            Matcher name = FILE_NAME.matcher(block.text());
+            if (name.lookingAt()) {
+                Path file = directory.resolve(name.group(1));
+                Files.createDirectories(file.getParent());
+                Files.writeString(file, cluster.here(block.text()));
+            } else if (isCommands(block)) {
+                session.append(block.text());
+            }
+        }
+
+        String output = cluster.run(session.toString());
+
+        // The tutorial's own commands compare the orders. That proves something only if orders followed the kill.
+        assertTrue(
+                Pattern.compile("(?s)killed node .*order \\d+ for .*healthy")
+                        .matcher(output)
+                        .find(),
+                output);
     }
 
-    private static List<DynamicTest> blocks(String guide) {
+    @TestFactory
+    @Tag("guides")
+    @DisplayName("have commands and programs that do what the text says")
+    Stream<DynamicContainer> guides() {
+        // The README comes last, because it leaves a node dead.
+        Stream<Path> others = Pages.forUsers().stream().filter(page -> !page.equals(TUTORIAL) && !page.equals(README));
+        return Stream.concat(others, Stream.of(README)).map(GuidesTest::blocksOf);
+    }
+
+    private static DynamicContainer blocksOf(Path page) {
+        String guide = Pages.ROOT.relativize(page).toString();
         List<DynamicTest> tests = new ArrayList<>();
         List<String> program = new ArrayList<>();
-        for (CodeBlock block : CodeBlock.of(Pages.ROOT.resolve(guide))) {
+        for (CodeBlock block : CodeBlock.of(page)) {
             String place = guide + ":" + block.line();
             if (block.language().isEmpty()) {
                 tests.add(DynamicTest.dynamicTest(
                         place, () -> fail(place + ": name the language: sh is run, text is not")));
             } else if (block.notRun().isEmpty() && block.language().equals("java")) {
                 program.add(block.text());
-            } else if (block.notRun().isEmpty()
-                    && block.language().equals("sh")
-                    && !STARTS_THE_CLUSTER.matcher(block.text()).matches()) {
+            } else if (isCommands(block)) {
                 tests.add(DynamicTest.dynamicTest(place, () -> check(block, cluster.run(block.text()))));
             }
         }
@@ -104,7 +125,13 @@ class GuidesTest {
                     () -> JavaSnippets.run(
                             directory, program.stream().map(cluster::here).toList())));
         }
-        return tests;
+        return DynamicContainer.dynamicContainer(guide, tests);
+    }
+
+    private static boolean isCommands(CodeBlock block) {
+        return block.notRun().isEmpty()
+                && block.language().equals("sh")
+                && !STARTS_THE_CLUSTER.matcher(block.text()).matches();
     }
 
     /** A leader that is killed after the append has ended shows nothing. */

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The Markdown pages of the source tree, and their anchors. */
 final class Pages {
@@ -62,6 +63,14 @@ final class Pages {
 
     static List<Path> markdown() {
         return files(name -> name.endsWith(".md"));
+    }
+
+    /** Returns the README, the guides and the reference. */
+    static List<Path> forUsers() {
+        return markdown().stream()
+                .filter(page -> Stream.of("README.md", "docs/README.md", "docs/guides", "docs/reference")
+                        .anyMatch(shelf -> page.startsWith(ROOT.resolve(shelf))))
+                .toList();
     }
 
     /** Returns the lines of a page, with empty lines in place of code blocks. */

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The progress of an upgrade to a newer release; see docs/guides/operations.md.
+ * The progress of an upgrade to a newer release; see docs/guides/upgrades.md.
  *
  * @param level the feature level that is in use
  * @param known by node: the highest level that its release supports; without nodes that never reported it

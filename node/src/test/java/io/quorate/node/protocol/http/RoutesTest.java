@@ -61,9 +61,9 @@ class RoutesTest {
     }
 
     @Test
-    @DisplayName("is listed in docs/guides/http.md, with the fields of each route")
+    @DisplayName("is listed in docs/reference/http-api.md, with the fields of each route")
     void documented() throws IOException {
-        List<String> shown = Files.readAllLines(Path.of("../docs/guides/http.md")).stream()
+        List<String> shown = Files.readAllLines(Path.of("../docs/reference/http-api.md")).stream()
                 .filter(line -> line.matches("\\| `[A-Z]+ (/v1|…).*"))
                 .toList();
 
