@@ -266,7 +266,7 @@ public final class LogStore implements AutoCloseable {
 
     /** Creates a scrub, which verifies the sealed segments. */
     public Scrub newScrub() {
-        return new Scrub(() -> files.aliveIfMade().map(Open::log), config, damage::note);
+        return new Scrub(() -> files.aliveIfMade().map(Open::segments), config, damage::note);
     }
 
     /**
@@ -343,13 +343,13 @@ public final class LogStore implements AutoCloseable {
     /** First index that is kept. */
     public long firstIndex() {
         Open now = files.ifMade().orElse(null);
-        return now == null ? 1 : now.log().firstIndex();
+        return now == null ? 1 : now.segments().firstIndex();
     }
 
     /** Offset of the first record that is kept, or of the next record if the log has none. */
     public long firstOffset() {
         Open now = files.ifMade().orElse(null);
-        return now == null ? 0 : now.log().segments().first().header().baseOffset();
+        return now == null ? 0 : now.segments().list().first().header().baseOffset();
     }
 
     /** All segments in order; there is at least one. The last includes the young entries. Any thread. */
@@ -360,7 +360,7 @@ public final class LogStore implements AutoCloseable {
     /** Whether an existing segment starts at this index. Any thread. */
     public boolean isSegmentStart(long index) {
         Open now = files.ifMade().orElse(null);
-        return now == null ? index == 1 : now.log().segments().hasStartAt(index);
+        return now == null ? index == 1 : now.segments().list().hasStartAt(index);
     }
 
     /** Like {@link #trimPrefix(long, long)}, for a log that does not have to keep any records. */
@@ -569,7 +569,7 @@ public final class LogStore implements AutoCloseable {
      */
     public void deleteSpare() {
         journal.noteDeletedRecords();
-        files.ifMade().ifPresent(now -> now.background().run(now.log()::giveUpSpare));
+        files.ifMade().ifPresent(now -> now.background().run(now.segments()::giveUpSpare));
     }
 
     /** How many optional background steps (zero-filling, sidecars) were skipped, usually because of a full disk. */

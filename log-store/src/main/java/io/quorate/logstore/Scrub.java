@@ -8,7 +8,7 @@ import io.quorate.logstore.internal.format.SegmentList;
 import io.quorate.logstore.internal.format.SegmentScan;
 import io.quorate.logstore.internal.format.SegmentTally;
 import io.quorate.logstore.internal.log.SegmentFiles;
-import io.quorate.logstore.internal.log.SegmentedLog;
+import io.quorate.logstore.internal.log.SharedSegments;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 public final class Scrub {
     private static final int BUFFER_BYTES = 64 << 10;
 
-    private final Supplier<Optional<SegmentedLog>> logs;
+    private final Supplier<Optional<SharedSegments>> logs;
     private final LogStoreConfig config;
-    private final BiConsumer<SegmentedLog, Damage> onDamage;
+    private final BiConsumer<SharedSegments, Damage> onDamage;
 
     /** The segment that is being verified; null between two segments. */
     private @Nullable Cursor cursor;
@@ -34,9 +34,9 @@ public final class Scrub {
     private long nextBase;
 
     /** A segment of {@code log}, with the tally of its frames that are verified so far. */
-    private record Cursor(SegmentedLog log, Segment segment, SegmentTally tally) {}
+    private record Cursor(SharedSegments log, Segment segment, SegmentTally tally) {}
 
-    Scrub(Supplier<Optional<SegmentedLog>> logs, LogStoreConfig config, BiConsumer<SegmentedLog, Damage> onDamage) {
+    Scrub(Supplier<Optional<SharedSegments>> logs, LogStoreConfig config, BiConsumer<SharedSegments, Damage> onDamage) {
         this.logs = logs;
         this.config = config;
         this.onDamage = onDamage;
@@ -51,9 +51,9 @@ public final class Scrub {
         return logs.get().map(log -> step(log, maxBytes)).orElse(new ScrubStep(0, Optional.empty(), true));
     }
 
-    private ScrubStep step(SegmentedLog now, int maxBytes) {
+    private ScrubStep step(SharedSegments now, int maxBytes) {
 
-        SegmentList segments = now.segments();
+        SegmentList segments = now.list();
         if (cursor == null || cursor.log() != now || !segments.isSealed(cursor.segment())) {
             Optional<Segment> next = segments.all().stream()
                     .filter(candidate -> candidate.baseIndex() >= nextBase && segments.isSealed(candidate))
@@ -69,7 +69,7 @@ public final class Scrub {
         try {
             return read(now, segment, cursor.tally(), maxBytes);
         } catch (IOException e) {
-            if (!now.segments().isSealed(segment)) {
+            if (!now.list().isSealed(segment)) {
                 // The segment was trimmed or cut in the meantime, so there is nothing left to verify.
                 return finishSegment(segment, 0, Optional.empty());
             }
@@ -77,7 +77,7 @@ public final class Scrub {
         }
     }
 
-    private ScrubStep read(SegmentedLog log, Segment segment, SegmentTally tally, int maxBytes) throws IOException {
+    private ScrubStep read(SharedSegments log, Segment segment, SegmentTally tally, int maxBytes) throws IOException {
         long start = tally.extent().end();
         long end = segment.extent().end();
         try (SegmentFiles.Handle handle = log.acquire(segment)) {

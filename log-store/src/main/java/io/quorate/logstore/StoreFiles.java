@@ -10,6 +10,7 @@ import io.quorate.logstore.internal.journal.JournaledLog;
 import io.quorate.logstore.internal.log.EntryReader;
 import io.quorate.logstore.internal.log.KnownDamage;
 import io.quorate.logstore.internal.log.SegmentedLog;
+import io.quorate.logstore.internal.log.SharedSegments;
 import io.quorate.logstore.internal.recovery.Recovery;
 import io.quorate.logstore.internal.recovery.Repair;
 import io.quorate.logstore.internal.write.Background;
@@ -69,8 +70,12 @@ final class StoreFiles {
             SnapshotFiles snapshots,
             RecoveryReport report,
             boolean wasIntact) {
+        SharedSegments segments() {
+            return log.segments();
+        }
+
         SegmentExtent end() {
-            return log.segments().active().extent();
+            return log.segments().list().active().extent();
         }
     }
 
@@ -109,7 +114,7 @@ final class StoreFiles {
                 identity,
                 now.snapshots(),
                 now.hardState(),
-                now.log().segments());
+                now.segments().list());
     }
 
     private Open recover() throws IOException {
@@ -125,7 +130,7 @@ final class StoreFiles {
         isForceDeferred = result.isForceDeferred();
         journaled.adopt(result.hardState().state());
         if (result.damage().isEmpty()) {
-            journaled.settledTo(log.segments().active().extent());
+            journaled.settledTo(log.segments().list().active().extent());
             recovered = journaled.recoveredAfter(result.terms());
         } else {
             recovered = new RecoveredLog(journaled.state(), result.terms(), result.nextOffset());
@@ -133,7 +138,7 @@ final class StoreFiles {
         return new Open(
                 background,
                 log,
-                log.reader(),
+                log.segments().reader(),
                 result.hardState(),
                 result.snapshots(),
                 result.report(),
@@ -224,7 +229,7 @@ final class StoreFiles {
 
     <T> T look(String what, KnownDamage.Look<T> look) {
         Open now = alive();
-        return damage.look(now.log(), now.reader(), what, look);
+        return damage.look(now.segments(), now.reader(), what, look);
     }
 
     interface Change {
@@ -243,7 +248,7 @@ final class StoreFiles {
         runWithoutHold(what, now -> {
             try (Disk.Hold held = disk.hold()) {
                 if (isForceDeferred) {
-                    now.log().forceAsFound();
+                    now.segments().forceAsFound();
                     isForceDeferred = false;
                 }
                 change.apply(now);
@@ -256,12 +261,12 @@ final class StoreFiles {
         try {
             change.apply(now);
         } catch (NoSpaceException e) {
-            now.log().giveUpSpare();
-            throw new DiskFullException(now.log().activePath(), "cannot " + what, e);
+            now.segments().giveUpSpare();
+            throw new DiskFullException(now.segments().activePath(), "cannot " + what, e);
         } catch (NoHandleException e) {
-            throw new TooManyOpenFilesException(now.log().activePath(), "cannot " + what, e);
+            throw new TooManyOpenFilesException(now.segments().activePath(), "cannot " + what, e);
         } catch (IOException e) {
-            throw failed(new StorageException(now.log().activePath(), "cannot " + what, e));
+            throw failed(new StorageException(now.segments().activePath(), "cannot " + what, e));
         } catch (StorageException e) {
             throw failed(e);
         }
@@ -297,7 +302,7 @@ final class StoreFiles {
     private void finishReopen() throws IOException {
         Open next = recover();
         open = next;
-        next.log().setRecycling(recycling);
+        next.segments().setRecycling(recycling);
         needsReopen = false;
     }
 
@@ -321,7 +326,7 @@ final class StoreFiles {
 
     void setRecycling(boolean allowed) {
         recycling = allowed;
-        ifMade().ifPresent(now -> now.log().setRecycling(allowed));
+        ifMade().ifPresent(now -> now.segments().setRecycling(allowed));
     }
 
     void close() {
@@ -349,7 +354,7 @@ final class StoreFiles {
         } catch (NoHandleException shortage) {
             // The marks of an idle log may stay behind, as they do after a crash.
         } catch (IOException e) {
-            throw new StorageException(now.log().activePath(), "cannot mark the entries as durable", e);
+            throw new StorageException(now.segments().activePath(), "cannot mark the entries as durable", e);
         } finally {
             closeFiles(now);
         }
@@ -360,7 +365,7 @@ final class StoreFiles {
             now.log().close();
             now.hardState().close();
         } catch (IOException e) {
-            throw new StorageException(now.log().activePath(), "cannot close", e);
+            throw new StorageException(now.segments().activePath(), "cannot close", e);
         }
     }
 }

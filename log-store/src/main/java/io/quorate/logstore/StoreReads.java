@@ -33,7 +33,7 @@ final class StoreReads {
     }
 
     List<SegmentInfo> segments() {
-        return young().addTo(files.ifMade().map(now -> now.log().infos()).orElse(EMPTY_SEGMENT));
+        return young().addTo(files.ifMade().map(now -> now.segments().infos()).orElse(EMPTY_SEGMENT));
     }
 
     List<LogEntry> read(long fromIndex, long toIndex, int maxBytes) {

@@ -123,7 +123,7 @@ final class StoreRepairs {
     void repairPart(List<LogEntry> entries, long upToIndex) {
         files.write("repair", now -> {
             Damage found = damage.orThrow();
-            long known = Math.max(upToIndex, now.log().segments().active().lastIndex());
+            long known = Math.max(upToIndex, now.segments().list().active().lastIndex());
             applyRepair(now, found, repair -> {
                 now.hardState().mark(marks -> marks.durableTo(known));
                 now.hardState().force();
@@ -157,7 +157,7 @@ final class StoreRepairs {
                                 fromIndex,
                                 toIndex,
                                 "DIVERGED: intact entries, but the other replicas have different ones"))
-                .ifPresent(found -> damage.note(files.alive().log(), found));
+                .ifPresent(found -> damage.note(files.alive().segments(), found));
     }
 
     boolean beginBehind(Snapshot snapshot) {
@@ -206,7 +206,7 @@ final class StoreRepairs {
 
     /** The id of the entry at {@code index}; empty if the entry is missing or damaged. */
     private Optional<EntryId> idAt(Open now, long index) throws IOException {
-        EntryId before = now.log().segments().first().header().before();
+        EntryId before = now.segments().list().first().header().before();
         if (index <= before.index()) {
             return index == before.index() ? Optional.of(before) : Optional.empty();
         }
@@ -236,7 +236,7 @@ final class StoreRepairs {
     /** Makes the earlier damage the known one. */
     private IllegalArgumentException refusalFor(CorruptLogException earlier, Open now, Damage found)
             throws IOException {
-        Optional<Damage> first = now.log().examine(earlier.file());
+        Optional<Damage> first = now.segments().examine(earlier.file());
         damage.reset(first.isPresent() ? first : Optional.of(found));
         return new IllegalArgumentException("earlier damage must be repaired first", earlier);
     }

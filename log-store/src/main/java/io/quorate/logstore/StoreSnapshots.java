@@ -27,15 +27,15 @@ final class StoreSnapshots {
         boolean[] trimmed = {false};
         files.run("trim", now -> {
             synchronized (lock) {
-                SegmentList segments = now.log().segments();
+                SegmentList segments = now.segments().list();
                 long last = segments.first().lastIndex();
                 if (segments.size() > 1
                         && last < firstIndexToKeep
                         && last <= now.snapshots().covered()
                         && now.snapshots().hasUpTo(firstOffsetToKeep, last)) {
-                    trimmed[0] = now.log()
+                    trimmed[0] = now.segments()
                             .trimFirst(firstIndexToKeep, () -> files.damage().prepareTrim(last + 1));
-                    now.snapshots().deleteObsolete(now.log().firstIndex());
+                    now.snapshots().deleteObsolete(now.segments().firstIndex());
                 }
             }
         });
@@ -58,7 +58,7 @@ final class StoreSnapshots {
                 now.hardState().mark(marks -> marks.forcedTo(now.log().durableIndex()));
                 now.hardState().force();
                 now.snapshots().save(snapshot);
-                now.snapshots().deleteObsolete(now.log().firstIndex());
+                now.snapshots().deleteObsolete(now.segments().firstIndex());
             }
         });
     }
@@ -84,7 +84,7 @@ final class StoreSnapshots {
         Open now = files.alive();
         synchronized (lock) {
             try {
-                return now.snapshots().readUpTo(offset, now.log().firstIndex() - 1);
+                return now.snapshots().readUpTo(offset, now.segments().firstIndex() - 1);
             } catch (IOException e) {
                 throw StorageException.of(files.directory(), "cannot read the snapshots", e);
             }

@@ -29,7 +29,7 @@ public final class KnownDamage {
     }
 
     /** Records more damage, unless another thread has trimmed or cut those entries in the meantime. */
-    public synchronized void note(SegmentedLog log, Damage found) {
+    public synchronized void note(SharedSegments log, Damage found) {
         boolean isGone = found.lastIndex() < firstKeptIndex || !log.holds(found);
         if (!isGone && (first.isEmpty() || found.firstIndex() < first.get().firstIndex())) {
             first = Optional.of(found);
@@ -77,7 +77,7 @@ public final class KnownDamage {
      *
      * @throws CorruptLogException if the read runs into damage, which is then recorded
      */
-    public <T> T look(SegmentedLog log, EntryReader reader, String what, Look<T> look) {
+    public <T> T look(SharedSegments log, EntryReader reader, String what, Look<T> look) {
         try {
             return look.at(reader);
         } catch (CorruptLogException suspicion) {
@@ -92,7 +92,7 @@ public final class KnownDamage {
      * come from a transient error or a wrong sidecar, and neither is damage.
      */
     private <T> T examineAndRetry(
-            SegmentedLog log, EntryReader reader, String what, Look<T> look, CorruptLogException suspicion) {
+            SharedSegments log, EntryReader reader, String what, Look<T> look, CorruptLogException suspicion) {
         try {
             Optional<Damage> found = log.examine(suspicion.file());
             found.ifPresent(damage -> note(log, damage));

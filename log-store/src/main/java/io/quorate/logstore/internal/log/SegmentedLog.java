@@ -2,20 +2,16 @@
 package io.quorate.logstore.internal.log;
 
 import io.quorate.logstore.CorruptLogException;
-import io.quorate.logstore.Damage;
 import io.quorate.logstore.LogStoreConfig;
-import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.internal.format.FrameFormat;
 import io.quorate.logstore.internal.format.FrameReader;
 import io.quorate.logstore.internal.format.HardStateFile;
-import io.quorate.logstore.internal.format.IndexFile;
 import io.quorate.logstore.internal.format.Segment;
 import io.quorate.logstore.internal.format.SegmentExtent;
 import io.quorate.logstore.internal.format.SegmentHeader;
 import io.quorate.logstore.internal.format.SegmentList;
-import io.quorate.logstore.internal.format.SegmentScan;
 import io.quorate.logstore.internal.format.SegmentTally;
 import io.quorate.logstore.internal.recovery.Recovery;
 import io.quorate.logstore.internal.write.Background;
@@ -26,10 +22,8 @@ import io.quorate.logstore.internal.write.Recycler;
 import io.quorate.logstore.internal.write.SectorChecksumWriter;
 import io.quorate.logstore.internal.write.SegmentMaker;
 import io.quorate.logstore.internal.write.SegmentOutput;
-import io.quorate.logstore.internal.write.SidecarWriter;
 import io.quorate.logstore.internal.write.ZeroFiller;
 import io.quorate.logstore.io.Disk;
-import io.quorate.logstore.io.DiskFile;
 import io.quorate.logstore.io.NoHandleException;
 import io.quorate.logstore.io.NoSpaceException;
 import io.quorate.logstore.io.OpenDirectory;
@@ -39,17 +33,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
-import java.util.function.UnaryOperator;
 
 /**
- * Appends to, cuts and trims the segments of one group's log. {@link EntryReader} reads them.
- *
- * <p>Readers see changes in a safe order: first the bytes, then the segment's extent, then the list of segments.
+ * Appends to and cuts the end of one group's log. {@link SharedSegments} has everything that other threads use.
  *
  * <p>Invariants: The segments have no gaps between them. All except the last are fully durable. {@code flushStart} is
  * true exactly when everything before the write position is durable. {@code tally} belongs to the active segment.
- * Appends, cuts and trims must all keep these invariants, so they stay in one class.
  */
 public final class SegmentedLog {
     private static final int READ_BUFFER_BYTES = 16 << 10;
@@ -75,9 +64,7 @@ public final class SegmentedLog {
     private final Recycler recycler;
     private final HardStateFile hardState;
     private final CacheMark cacheMark;
-
-    /** Replaced under the gate, because background steps depend on it. */
-    private volatile SegmentList segments;
+    private final SharedSegments segments;
 
     // Only the writing thread changes these fields.
     private Segment active;
@@ -123,8 +110,8 @@ public final class SegmentedLog {
                 recovered.segments().get(0).baseIndex());
         this.hardState = recovered.hardState();
         this.cacheMark = new CacheMark(disk, directory, writer);
-        this.segments = new SegmentList(recovered.segments());
-        this.active = segments.active();
+        this.segments = new SharedSegments(disk, directory, identity, config, background, files, recycler, recovered);
+        this.active = segments.list().active();
         this.tally = recovered.activeTally();
         this.durableIndex = tally.extent().last().index();
         this.activeHandle = files.pin(active, recovered.active(), tally.index());
@@ -138,7 +125,7 @@ public final class SegmentedLog {
         this.zeroFiller = zeroFillerFrom(recovered.zeroedTo(), 0);
         recovered.gone().forEach(recycler::discardLater);
         if (recovered.damage().isEmpty()) {
-            recovered.missingIndexes().forEach(this::writeIndex);
+            recovered.missingIndexes().forEach(segments::writeIndex);
             fillAhead();
         }
     }
@@ -168,75 +155,18 @@ public final class SegmentedLog {
         return pendingUndo.isPresent();
     }
 
-    public SegmentList segments() {
+    public SharedSegments segments() {
         return segments;
     }
 
-    public EntryReader reader() {
-        return new EntryReader(this::segments, files);
-    }
-
-    public long firstIndex() {
-        return segments.first().baseIndex();
+    private Segment segmentOf(long index) {
+        SegmentList now = segments.list();
+        return now.get(now.ofIndex(index));
     }
 
     /** The index of the last entry that is known to be durable. */
     public long durableIndex() {
         return durableIndex;
-    }
-
-    public List<SegmentInfo> infos() {
-        SegmentList now = segments;
-        return now.all().stream()
-                .map(segment -> segment.info(now.active() != segment))
-                .toList();
-    }
-
-    public SegmentFiles.Handle acquire(Segment segment) throws IOException {
-        return files.acquire(segment);
-    }
-
-    /**
-     * Reads the whole segment {@code file} and returns its first damage. If a sealed segment is intact, its sidecar may
-     * have been wrong and is rebuilt.
-     */
-    public Optional<Damage> examine(Path file) throws IOException {
-        for (Segment segment : segments.all()) {
-            if (segment.path().equals(file)) {
-                try (SegmentFiles.Handle handle = files.acquire(segment)) {
-                    long end = segment.extent().end();
-                    FrameReader reader = SegmentScan.reader(file, handle.file(), segment.seed(), end);
-                    SegmentScan scan = SegmentScan.of(segment.header(), reader, config, end);
-                    if (scan.end() != end) {
-                        return Optional.of(SegmentScan.damageAt(
-                                segment, reader, scan.end(), scan.nextIndex(), "found when it was read"));
-                    }
-                    if (segments.isSealed(segment)) {
-                        handle.setIndex(scan.tally().index());
-                        writeIndex(scan.tally());
-                    }
-                    return Optional.empty();
-                }
-            }
-        }
-        return Optional.empty();
-    }
-
-    /** Whether the first damaged entry is still part of the log. Any thread. */
-    boolean holds(Damage damage) {
-        return segments.all().stream()
-                .anyMatch(
-                        segment -> segment.path().equals(damage.file()) && segment.lastIndex() >= damage.firstIndex());
-    }
-
-    public Path activePath() {
-        return segments.active().path();
-    }
-
-    private void update(UnaryOperator<SegmentList> change) {
-        synchronized (background.gate()) {
-            segments = change.apply(segments);
-        }
     }
 
     /**
@@ -285,7 +215,7 @@ public final class SegmentedLog {
             return;
         }
         // If the append started with a roll, the new segment can stay, empty.
-        Segment last = segments.get(segments.ofIndex(beforeAppend.fromIndex()));
+        Segment last = segmentOf(beforeAppend.fromIndex());
         pendingUndo = Optional.of(last == beforeAppend.segment() ? beforeAppend.copy() : cutAll(last));
         try {
             takeBack();
@@ -409,11 +339,12 @@ public final class SegmentedLog {
                 made,
                 new SegmentTally(header, config));
         output.resume(header.encode(identity).array(), end());
-        update(now -> now.with(active));
+        segments.update(now -> now.with(active));
         files.unpin(sealed);
         hardState.mark(marks -> marks.rolledTo(active.baseIndex()));
-        writeIndex(sealedTally);
-        checksums.ifPresent(collector -> collector.finish(sealed.extent(), () -> segments.isSealed(sealed)));
+        segments.writeIndex(sealedTally);
+        checksums.ifPresent(collector ->
+                collector.finish(sealed.extent(), () -> segments.list().isSealed(sealed)));
         recycler.rolled(spare.map(Recycler.Spare::origin).orElse(0L));
         // Scheduled last, because a snapshot or trim after the roll has often forced the marks by then.
         background.run(this::forceMarks);
@@ -442,30 +373,6 @@ public final class SegmentedLog {
         zeroFiller = zeroFillerFrom(opened.file().size(), zeroFiller.stepBytes());
     }
 
-    private void writeIndex(SegmentTally sealed) {
-        long base = sealed.header().baseIndex();
-        SidecarWriter.writeInBackground(
-                disk, directory, IndexFile.encode(sealed, identity), base, background, () -> isSealed(sealed));
-    }
-
-    private boolean isSealed(SegmentTally sealed) {
-        SegmentList now = segments;
-        Segment found = now.get(now.ofIndex(sealed.header().baseIndex()));
-        return now.isSealed(found) && found.extent().equals(sealed.extent());
-    }
-
-    /**
-     * Runs {@link #planCut} and then {@link #cut}.
-     *
-     * @throws CorruptLogException as {@link #planCut}
-     */
-    public void truncateSuffix(long fromIndex) throws IOException {
-        Optional<PlannedCut> planned = planCut(fromIndex);
-        if (planned.isPresent()) {
-            cut(planned.get());
-        }
-    }
-
     /**
      * Reads the data that a cut at {@code fromIndex} needs; empty if there is nothing to cut.
      *
@@ -473,13 +380,14 @@ public final class SegmentedLog {
      * @throws CorruptLogException if that data is damaged
      */
     public Optional<PlannedCut> planCut(long fromIndex) throws IOException {
-        if (fromIndex < firstIndex()) {
-            throw new IllegalArgumentException("cannot cut at " + fromIndex + ", the log starts at " + firstIndex());
+        if (fromIndex < segments.firstIndex()) {
+            throw new IllegalArgumentException(
+                    "cannot cut at " + fromIndex + ", the log starts at " + segments.firstIndex());
         }
         if (fromIndex > tally.extent().last().index()) {
             return Optional.empty();
         }
-        Segment last = segments.get(segments.ofIndex(fromIndex));
+        Segment last = segmentOf(fromIndex);
         if (fromIndex == last.baseIndex()) {
             return Optional.of(cutAll(last));
         }
@@ -577,7 +485,7 @@ public final class SegmentedLog {
      */
     private void deleteLaterSegments(PlannedCut cut, SegmentMaker.Files opened, OpenDirectory names)
             throws IOException {
-        SegmentList before = segments;
+        SegmentList before = segments.list();
         int kept = before.ofIndex(cut.segment().baseIndex());
         // Use a new object, so that background work for the sealed segment does not mistake it for that one.
         Segment last = new Segment(directory, cut.segment().header(), identity, cut.end());
@@ -586,35 +494,15 @@ public final class SegmentedLog {
         activate(last, opened, cut.tally());
         // A segment that was cut gets no sector checksums.
         output.abandonChecksums();
-        update(now -> now.endingWith(last));
-        deleteSidecars(last);
+        segments.update(now -> now.endingWith(last));
+        segments.deleteSidecars(last);
         for (int at = before.size() - 1; at > kept; at--) {
             Segment deleted = before.get(at);
             files.drop(deleted);
             disk.delete(deleted.path());
-            deleteSidecars(deleted);
+            segments.deleteSidecars(deleted);
             names.force();
         }
-    }
-
-    private void deleteSidecars(Segment segment) throws IOException {
-        deleteIndex(segment);
-        recycler.deleteChecksums(segment.baseIndex());
-    }
-
-    private void deleteIndex(Segment segment) throws IOException {
-        Path sidecar = directory.resolve(IndexFile.fileName(segment.baseIndex()));
-        if (disk.exists(sidecar)) {
-            disk.delete(sidecar);
-        }
-    }
-
-    /** Forces the active segment and the directory, if recovery has not done so. Any thread. */
-    public void forceAsFound() throws IOException {
-        try (DiskFile file = disk.open(activePath())) {
-            file.force();
-        }
-        disk.forceDirectory(directory);
     }
 
     public void force() throws IOException {
@@ -626,62 +514,6 @@ public final class SegmentedLog {
             unforcedBytes = 0;
             flushes++;
         }
-    }
-
-    /**
-     * Deletes the first segment if it is sealed and ends before {@code firstIndexToKeep}. Any thread, but one at a
-     * time.
-     *
-     * @param isAllowed can veto the trim; called after the directory is opened
-     * @throws NoHandleException if the directory cannot be opened; nothing has changed then
-     */
-    public boolean trimFirst(long firstIndexToKeep, BooleanSupplier isAllowed) throws IOException {
-        try (OpenDirectory names = disk.openDirectory(directory)) {
-            return isAllowed.getAsBoolean() && trimFirst(firstIndexToKeep, names);
-        }
-    }
-
-    private boolean trimFirst(long firstIndexToKeep, OpenDirectory names) throws IOException {
-        Segment first;
-        synchronized (background.gate()) {
-            first = segments.first();
-            if (background.isClosed() || first == segments.active() || first.lastIndex() >= firstIndexToKeep) {
-                return false;
-            }
-        }
-        long recyclable = recycler.recyclableBytes(first);
-        hardState.mark(marks -> marks.trimmedTo(first.lastIndex() + 1));
-        hardState.force();
-        boolean isUnused;
-        synchronized (background.gate()) {
-            if (background.isClosed()) {
-                return false;
-            }
-            segments = segments.withoutFirst();
-            isUnused = files.drop(first);
-            if (isUnused) {
-                recycler.takeOver(first, recyclable);
-            } else {
-                disk.delete(first.path());
-                recycler.deleteChecksums(first.baseIndex());
-            }
-            deleteIndex(first);
-        }
-        names.force();
-        if (isUnused) {
-            recycler.settle(first.baseIndex(), recyclable);
-        }
-        return true;
-    }
-
-    /** Sets whether the files of trimmed segments are reused. Any thread. */
-    public void setRecycling(boolean allowed) {
-        recycler.setAllowed(allowed);
-    }
-
-    /** Deletes the spare files to free disk space. Any thread. */
-    public void giveUpSpare() {
-        recycler.giveUp();
     }
 
     /** Prepares a clean close. Call this after the last write, and only if the disk has not failed. */
