@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /**
  * The reads of a follower's driver. The follower asks its leader for a read index, once for all reads of a turn. It
- * gives up a question that is not answered within a minimum election timeout; the driver may ask again.
+ * gives up a question that is not answered within two minimum election timeouts; the driver may ask again.
  *
  * <p>Question ids start at a random number, so that a late answer to a question from before a restart matches none.
  * Belongs to one leader of one term.

@@ -181,7 +181,8 @@ final class MemberCore {
     }
 
     ForwardedReads newForwardedReads() {
-        return new ForwardedReads(prng, config.electionTimeoutTicks());
+        // Two round trips: to the leader, and from there to a majority. A leader survives while each takes a timeout.
+        return new ForwardedReads(prng, 2 * config.electionTimeoutTicks());
     }
 
     ElectionTimer newElectionTimer() {

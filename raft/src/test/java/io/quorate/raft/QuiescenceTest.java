@@ -412,7 +412,7 @@ class QuiescenceTest {
             follower.drain();
             follower.step(N2, new Heartbeat(1, 1, 1, true));
             assertFalse(follower.isQuiescent());
-            tick(follower, ELECTION_TIMEOUT);
+            tick(follower, 2 * ELECTION_TIMEOUT);
             assertEquals(1, follower.drain().reads().size(), "unanswered reads end");
         }
 

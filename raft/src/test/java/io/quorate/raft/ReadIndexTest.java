@@ -274,12 +274,12 @@ class ReadIndexTest {
     }
 
     @Test
-    @DisplayName("a follower gives up after a minimum election timeout, or when the connection to its leader breaks")
+    @DisplayName("a follower gives up after two minimum election timeouts, or when the connection to its leader breaks")
     void noAnswer() {
         RaftCore core = followerOfN2();
         core.readIndex(1);
         core.drain();
-        for (int i = 0; i < ELECTION_TIMEOUT; i++) {
+        for (int i = 0; i < 2 * ELECTION_TIMEOUT; i++) {
             assertEquals(List.of(), core.drain().reads());
             core.step(N2, heartbeat(1, 0));
             core.tick();
@@ -321,9 +321,10 @@ class ReadIndexTest {
         core.readIndex(100);
         core.readIndex(101);
         assertFalse(core.hasOutputs());
-        tick(core, ELECTION_TIMEOUT - 1);
-        core.step(N2, heartbeat(1, 0));
-        core.tick();
+        for (int i = 0; i < 2 * ELECTION_TIMEOUT; i++) {
+            core.step(N2, heartbeat(1, 0));
+            core.tick();
+        }
         Outputs outputs = core.drain();
         assertEquals(16, outputs.reads().size());
         core.step(N2, new ReadIndexResponse(1, question(outputs).readId(), true, 1));

@@ -16,13 +16,13 @@ import java.util.function.Consumer;
  *
  * <p>One question serves all waiting requests and is followed by a pause. So each node asks the leader at most once per
  * {@link #PAUSE_NANOS}, however many unknown topics its clients name. A request that arrives during a question waits
- * for the next one, because the current answer may be too old for it. Event loop only.
+ * for the next one, because the current answer may be too old for it.
+ *
+ * <p>Raft ends each question, after a time that follows the election timeout. A shorter limit here would discard every
+ * answer of a cluster that is slow but works, however often the clients retry. Event loop only.
  */
 final class CatchUp {
     static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-
-    /** The timeout of a question. A request may wait for two of them, and clients wait for one second. */
-    static final long TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
     /** How long a listing waits. Operators need it most when the metadata leader does not answer. */
     private static final long BRIEF_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -30,7 +30,6 @@ final class CatchUp {
     /** One question, and the requests that wait for its answer. */
     private final class Question implements ReadBarrier.Reader {
         private final List<Consumer<Boolean>> asking = new ArrayList<>();
-        private boolean answered;
 
         @Override
         public void onSafe() {
@@ -43,11 +42,8 @@ final class CatchUp {
         }
 
         private void answer(boolean current) {
-            if (!answered) {
-                answered = true;
-                asking.forEach(then -> loop.execute(() -> then.accept(current)));
-                loop.schedule(PAUSE_NANOS, CatchUp.this::askNext);
-            }
+            asking.forEach(then -> loop.execute(() -> then.accept(current)));
+            loop.schedule(PAUSE_NANOS, CatchUp.this::askNext);
         }
     }
 
@@ -91,7 +87,6 @@ final class CatchUp {
             Question question = next;
             next = new Question();
             if (replica.isRunning()) {
-                loop.schedule(TIMEOUT_NANOS, question::onUnsafe);
                 replica.awaitLinearizable(question);
             } else {
                 question.onUnsafe();
