@@ -353,7 +353,7 @@ final class LogReader implements ReadSession {
      */
     private void onReadFailed(StorageException fault) {
         if (fault instanceof ShortageException) {
-            partition.replica().afterShortage(() -> {
+            partition.replica().health().afterShortage(() -> {
                 busy = false;
                 resume();
             });
@@ -363,7 +363,7 @@ final class LogReader implements ReadSession {
         if (fault instanceof CorruptLogException) {
             refuse(PartitionRefusals.corruptReplica(partition.name(), String.valueOf(fault.getMessage())));
         }
-        partition.replica().onReadFailed(fault);
+        partition.replica().health().onReadFailed(fault);
     }
 
     private boolean ready() {

@@ -54,6 +54,6 @@ final class TimeLookup {
 
     private void onFailed(StorageException fault, Consumer<Result<FoundOffset>> answer) {
         answer.accept(new Result.Refused<>(PartitionRefusals.ofReadFault(partition.name(), fault)));
-        partition.replica().onReadFailed(fault);
+        partition.replica().health().onReadFailed(fault);
     }
 }

@@ -185,7 +185,7 @@ final class LogComparison {
                             log.setAside(verdict.fromIndex(), verdict.toIndex());
                             return verdict;
                         },
-                        done -> replica.checkForDamage(),
-                        replica::onReadFailed);
+                        done -> replica.health().checkForDamage(),
+                        replica.health()::onReadFailed);
     }
 }

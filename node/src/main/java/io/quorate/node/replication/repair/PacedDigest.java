@@ -61,7 +61,7 @@ final class PacedDigest {
                         this::onPart,
                         fault -> {
                             onDone.accept(OptionalLong.empty());
-                            replica.onReadFailed(fault);
+                            replica.health().onReadFailed(fault);
                         });
     }
 

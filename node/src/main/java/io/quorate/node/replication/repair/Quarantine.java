@@ -75,9 +75,9 @@ final class Quarantine {
     private final class Repaired implements ReplicaRepair.Listener {
         @Override
         public void onRepaired() {
-            loop.offload(backgroundExecutor, () -> GroupLog.of(store), replica::goOnRepaired, fault -> {
+            loop.offload(backgroundExecutor, () -> GroupLog.of(store), replica.health()::goOnRepaired, fault -> {
                 if (fault instanceof ShortageException) {
-                    replica.afterShortage(() -> repair.ifPresent(stillWanted -> onRepaired()));
+                    replica.health().afterShortage(() -> repair.ifPresent(stillWanted -> onRepaired()));
                 } else {
                     failed(fault);
                 }
@@ -92,7 +92,7 @@ final class Quarantine {
 
     private void failed(StorageException fault) {
         over();
-        replica.onRepairFailed(fault);
+        replica.health().onRepairFailed(fault);
     }
 
     /** Forgets the repair, which has ended. */

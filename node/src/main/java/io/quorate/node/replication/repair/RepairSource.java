@@ -70,7 +70,7 @@ final class RepairSource {
                         },
                         fault -> {
                             reading = false;
-                            replica.onReadFailed(fault);
+                            replica.health().onReadFailed(fault);
                         });
     }
 
@@ -115,7 +115,7 @@ final class RepairSource {
                         },
                         fault -> {
                             reading = false;
-                            replica.onReadFailed(fault);
+                            replica.health().onReadFailed(fault);
                         });
     }
 

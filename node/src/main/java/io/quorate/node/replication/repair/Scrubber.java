@@ -176,8 +176,8 @@ public final class Scrubber {
         passBytes += step.bytes();
         long pauseNanos = pace.read(step.bytes());
         observer.onScrubStep(replica.name().groupId(), step.bytes());
-        replica.checkForDamage();
-        step.verified().ifPresent(replica::onVerified);
+        replica.health().checkForDamage();
+        step.verified().ifPresent(replica.health()::onVerified);
         if (step.passDone()) {
             toDo.poll();
             after(NANOS_PER_MILLI, this::nextLog);
@@ -188,7 +188,7 @@ public final class Scrubber {
 
     /** The replica handles the fault. The pass continues with the next log. */
     private void onFault(Replica replica, StorageException fault) {
-        replica.onReadFailed(fault);
+        replica.health().onReadFailed(fault);
         toDo.poll();
         after(NANOS_PER_MILLI, this::nextLog);
     }

@@ -102,7 +102,7 @@ final class Applier {
         try {
             restore(snapshot);
         } catch (UnreadableLogException unreadable) {
-            replica.fail(unreadable);
+            replica.health().fail(unreadable);
             return;
         }
         committed(appliedIndex);
@@ -172,7 +172,7 @@ final class Applier {
     /** Reports the entries that were applied before the unreadable one, then fails the replica. */
     private void failAfter(long appliedBefore, UnreadableLogException unreadable) {
         finish(appliedBefore);
-        replica.fail(unreadable);
+        replica.health().fail(unreadable);
     }
 
     /** @throws UnreadableLogException if this release cannot read the entry; no later entry may be applied then */
@@ -250,9 +250,9 @@ final class Applier {
                         },
                         fault -> {
                             reading = false;
-                            replica.onReadFailed(fault);
+                            replica.health().onReadFailed(fault);
                             if (fault instanceof ShortageException) {
-                                replica.afterShortage(replica::markDirty);
+                                replica.health().afterShortage(replica::markDirty);
                             } else {
                                 replica.markDirty();
                             }

@@ -46,7 +46,7 @@ final class GroupViews {
     }
 
     private static ReplicaRole role(Replica replica) {
-        if (replica.hasFailed() || replica.isStuck()) {
+        if (replica.hasFailed() || replica.health().isStuck()) {
             return ReplicaRole.FAILED;
         }
         if (replica.isQuarantined()) {

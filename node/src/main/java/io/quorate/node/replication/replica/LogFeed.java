@@ -64,7 +64,7 @@ final class LogFeed {
                         entries -> loaded(load, entries),
                         fault -> {
                             if (core.term() == term) {
-                                replica.onReadFailed(fault);
+                                replica.health().onReadFailed(fault);
                             }
                             loaded(load, List.<LogEntry>of());
                         });
@@ -84,7 +84,7 @@ final class LogFeed {
                         found -> onRead(load, found),
                         fault -> {
                             snapshotBudget.read(0);
-                            replica.onReadFailed(fault);
+                            replica.health().onReadFailed(fault);
                             loaded(load, Optional.<GroupSnapshot>empty());
                         });
     }

@@ -20,7 +20,7 @@ public interface RepairDesk {
 
     /**
      * Starts to repair the log of this replica, which does nothing else meanwhile. The repair ends with
-     * {@link Replica#goOnRepaired} or {@link Replica#onRepairFailed}.
+     * {@link ReplicaHealth#goOnRepaired} or {@link ReplicaHealth#onRepairFailed}.
      *
      * @param knownEnd index of the last entry; {@code Long.MAX_VALUE} if that is not known for certain
      */

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.replica;
 
-import io.quorate.logstore.CorruptLogException;
-import io.quorate.logstore.Damage;
 import io.quorate.logstore.DiskFullException;
 import io.quorate.logstore.LogStore;
-import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.LostRecords;
@@ -52,9 +49,9 @@ import java.util.function.Supplier;
  * <p>A snapshot of the leader replaces the log in three steps: other tasks on the log end, the log is replaced, and the
  * state machine is restored. No entry is read or applied meanwhile.
  *
- * <p>This class keeps the replica's state and the order of its steps. {@link ReplicaTicks}, {@link Applier},
- * {@link PeerOutbox}, {@link PersistQueue}, {@link LogFeed}, {@link LeadershipNotifier} and {@link RepairDesk} do the
- * work. An exception in a step fails this replica, but neither the node nor another group: see {@link #run}.
+ * <p>This class keeps the order of the replica's steps. {@link ReplicaTicks}, {@link Applier}, {@link PeerOutbox},
+ * {@link PersistQueue}, {@link LogFeed} and {@link LeadershipNotifier} do the work, and {@link ReplicaHealth} decides
+ * whether it runs. An exception in a step fails this replica, but neither the node nor another group: see {@link #run}.
  */
 public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** How long a read waits for its index to be applied, in election timeouts. */
@@ -62,26 +59,6 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** How long after a read the tail counts as being in use, in election timeouts. Clients that poll come back. */
     private static final int READER_MEMORY = 100;
-
-    private static final long SHORTAGE_PAUSE_NANOS = 200_000_000;
-
-    /**
-     * The life of a replica.
-     *
-     * <pre>
-     *   RUNNING ──damage──► QUARANTINED ──repaired──► RUNNING, with a new core
-     *   RUNNING, QUARANTINED ──disk fault, bug──► FAILED
-     *   any state ──stop──► STOPPED
-     * </pre>
-     */
-    private enum State {
-        RUNNING,
-        /** The log is damaged: no votes, acknowledgements or reads until it is repaired (promise P8). */
-        QUARANTINED,
-        /** After a disk fault or a bug. The replica never runs again in this process (promise P6). */
-        FAILED,
-        STOPPED
-    }
 
     private final ReplicaContext context;
 
@@ -104,20 +81,18 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     private final RaftEventLog log;
     private final Applier applier;
     private final LeadershipNotifier notifier;
-    private final RepairDesk repairs;
+    private final ReplicaHealth health;
     private final TailBudget.Account tail;
-    private final StuckLog stuck = new StuckLog();
 
-    /** Replaced after a repair, together with the next four fields. */
+    /** Replaced after a repair, together with the next three fields. */
     private RaftCore core;
 
     private LeaderFitness fitness;
     private ReadBarrier reads;
-    private ReadFaults readFaults;
     private PersistQueue persists;
 
-    private State state = State.RUNNING;
-    private String failure = "";
+    /** Set by {@link ReplicaHealth}. Each input asks, and a copy spares it the cache miss. */
+    private boolean running = true;
     /** Whether the {@link TurnScheduler} will drain this replica. */
     private boolean dirty;
     /** The tail is kept for readers before this tick. */
@@ -171,9 +146,9 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         this.upkeep = new SegmentUpkeep(context.readExecutor(), turns.flushes(), this, machine, applier, snapshots);
         this.notifier = new LeadershipNotifier(context.locator(), name, listener);
         this.tail = context.tails().open(this);
-        this.repairs = context.repairs().deskOf(context, this);
+        this.health = new ReplicaHealth(this, log);
         begin(recovered);
-        store.damage().ifPresentOrElse(damage -> quarantine(damage, Long.MAX_VALUE), this::tellOpened);
+        store.damage().ifPresentOrElse(damage -> health.quarantine(damage, Long.MAX_VALUE), this::tellOpened);
     }
 
     private void begin(GroupLog recovered) {
@@ -189,7 +164,6 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
                 this,
                 core,
                 new PeerOutbox(context.transport(), name, core.self()));
-        readFaults = new ReadFaults(loop.clock(), store, log);
         EntryId snapshotEnd = recovered.snapshotEnd();
         boolean known = snapshotEnd.index() > 0 && store.damage().isEmpty();
         if (known) {
@@ -228,7 +202,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     }
 
     private void runInput(Runnable input) {
-        if (state == State.RUNNING) {
+        if (running) {
             run(() -> {
                 input.run();
                 if (core.hasOutputs()) {
@@ -258,30 +232,24 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     }
 
     public boolean isRunning() {
-        return state == State.RUNNING;
+        return running;
+    }
+
+    public ReplicaHealth health() {
+        return health;
     }
 
     public boolean hasFailed() {
-        return state == State.FAILED;
+        return health.hasFailed();
     }
 
     public boolean isQuarantined() {
-        return state == State.QUARANTINED;
+        return health.isQuarantined();
     }
 
-    /** Whether the replica runs but cannot extend its log, because it gets entries that this release cannot read. */
-    public boolean isStuck() {
-        return state == State.RUNNING && !stuck.why(core.lastEntry()).isEmpty();
-    }
-
-    /** Why the replica has failed, is stuck or is in quarantine, with the progress of a repair; otherwise empty. */
+    /** See {@link ReplicaHealth#failure}. */
     public String failure() {
-        if (state == State.RUNNING) {
-            return stuck.why(core.lastEntry());
-        }
-        return repairs.progress()
-                .map(progress -> failure + "; repair from the other replicas: " + progress)
-                .orElse(failure);
+        return health.failure();
     }
 
     public long appliedIndex() {
@@ -305,10 +273,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** Whether this member leads {@code term} and the listener has been told so. */
     public boolean leads(long term) {
-        return state == State.RUNNING
-                && notifier.ledTerm() == term
-                && core.role() == RaftCore.Role.LEADER
-                && core.term() == term;
+        return running && notifier.ledTerm() == term && core.role() == RaftCore.Role.LEADER && core.term() == term;
     }
 
     /** Whether the current term has a leader, and the node's leader locator knows it. */
@@ -359,7 +324,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** Tells the core that a node has been silent for this many ticks. */
     void silent(NodeId node, int silentTicks) {
         ticks.onPeerLost();
-        if (state == State.RUNNING) {
+        if (running) {
             run(() -> {
                 membersOn(node).forEach(member -> core.silent(member, silentTicks));
                 if (core.hasOutputs()) {
@@ -377,6 +342,23 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** @param from the sender's {@link MemberId} */
     public void step(NodeId from, Message message) {
         runInput(() -> core.step(from, message));
+    }
+
+    /** See {@link ReplicaHealth#stepUnreadable}. */
+    public void stepUnreadable(NodeId from, PeerMessage.Unreadable message) {
+        if (message.toStay() == tenure) {
+            health.stepUnreadable(message);
+        }
+    }
+
+    /** Handles a peer's message about the repair of its log or of this one. */
+    public void stepRepair(NodeId from, PeerMessage.Repair message) {
+        run(() -> health.stepRepair(from, message));
+    }
+
+    /** See {@link RepairDesk#acceptLoss}. */
+    public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
+        health.acceptLoss(gone, answer);
     }
 
     /** The connection to a node broke. */
@@ -422,7 +404,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** See {@link ReplicaListener#hasRedirectedWriters}. */
     public boolean hasRedirectedWriters() {
-        return state == State.RUNNING && listener.hasRedirectedWriters();
+        return running && listener.hasRedirectedWriters();
     }
 
     /** Hands leadership to another voter; see {@link RaftCore#transferLeadership}. */
@@ -435,7 +417,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** Stops the replica, and closes the log after the queued writes. {@code onClosed} runs on the event loop. */
     public void stop(Runnable onClosed) {
-        state = State.STOPPED;
+        health.onStopped();
         tail.clear();
         ticks.stop();
         persists.discard();
@@ -444,7 +426,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         feed.releaseArrived();
         // The group may continue without this member, in lower generations than it has campaigned in.
         notifier.withdraw();
-        repairs.stop(() -> {
+        health.stopRepair(() -> {
             turns.flushes().close(this, onClosed);
             turns.flushes().kick();
         });
@@ -464,7 +446,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** First half of a turn: carries out the outputs of the core. */
     void drain() {
         dirty = false;
-        if (state == State.RUNNING && core.hasOutputs()) {
+        if (running && core.hasOutputs()) {
             run(this::carryOut);
         }
     }
@@ -473,7 +455,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         Outputs outputs = core.drain();
         persists.submit(outputs);
         outputs.restore().ifPresent(applier::replaced);
-        if (state != State.RUNNING) {
+        if (!running) {
             return;
         }
         feed.serve(outputs);
@@ -493,32 +475,32 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     }
 
     private void onLogQuiet() {
-        if (state == State.RUNNING) {
+        if (running) {
             persists.onLogQuiet();
         }
     }
 
     private void onSnapshotSaved(EntryId last) {
-        if (state == State.RUNNING && access.isOpen()) {
+        if (running && access.isOpen()) {
             core.snapshotTaken(last);
         }
     }
 
     /** Second half of a turn: applies committed entries, reports changes of leadership and releases reads. */
     void applyCommitted() {
-        if (state == State.RUNNING) {
+        if (running) {
             run(this::apply);
         }
     }
 
     private void apply() {
         applier.applyCommitted();
-        if (state != State.RUNNING) {
+        if (!running) {
             return;
         }
         notifier.notice(core);
         reads.release(appliedIndex());
-        if (state == State.RUNNING) {
+        if (running) {
             tail.update();
             if (core.hasOutputs()) {
                 markDirty();
@@ -559,10 +541,10 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** Notices faults of background work, which an idle log would hide. Retries snapshots that wait for disk space. */
     public void housekeep() {
-        if (state == State.RUNNING && access.isOpen()) {
-            run(() -> store.failure().ifPresentOrElse(this::fail, this::checkForDamage));
+        if (running && access.isOpen()) {
+            run(() -> store.failure().ifPresentOrElse(health::fail, health::checkForDamage));
         }
-        if (state == State.RUNNING) {
+        if (running) {
             run(snapshots::saveNext);
         }
     }
@@ -591,82 +573,43 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         context.disk().space().onNoRoom();
     }
 
-    // ---- damage, repair and failure
-
-    /**
-     * Handles a failed read of the log. Damage starts a repair, and a disk fault fails the replica. After a misread or
-     * a shortage of open files the caller may read again; see {@link #afterShortage}.
-     */
-    public void onReadFailed(StorageException fault) {
-        if (!readFaults.tolerate(fault)) {
-            onStorageFailed(fault);
-        }
+    @Override
+    public void onStorageFailed(StorageException fault) {
+        health.onStorageFailed(fault);
     }
 
-    /** Runs a task again after a pause, in which disk space or open files may become available. */
-    public void afterShortage(Runnable again) {
-        loop.schedule(SHORTAGE_PAUSE_NANOS, again);
+    /** The store has rejected a write of this replica, which is a bug. */
+    @Override
+    public void onRefused(RuntimeException refusal) {
+        onBug(refusal);
     }
 
-    /** Puts the replica in quarantine if a read has found damage in its log. */
-    public void checkForDamage() {
-        if (state == State.RUNNING) {
-            store.damage().ifPresent(this::onDamaged);
-        }
+    private void onBug(Throwable bug) {
+        health.onBug(bug);
     }
 
-    private void onDamaged(Damage damage) {
+    // ---- steps that ReplicaHealth takes
+
+    void setRunning(boolean running) {
+        this.running = running;
+    }
+
+    void handOverWithoutWriting() {
         fitness.handOverToBest();
         if (!core.followers().isEmpty() && core.hasOutputs()) {
             persists.sendWithoutWriting(core.drain());
         }
-        quarantine(damage, core.lastIndex());
-        end();
     }
 
-    /** @param knownEnd index of the last entry; {@code Long.MAX_VALUE} if that is not known for certain */
-    private void quarantine(Damage damage, long knownEnd) {
-        log.quarantined(damage);
-        state = State.QUARANTINED;
-        failure = String.valueOf(damage.asException().getMessage());
-        persists.discard();
-        access.close();
-        context.observer().onQuarantined(name.groupId(), core.self(), damage);
-        repairs.begin(knownEnd);
-    }
-
-    /** Called when a scrub has verified a sealed segment. */
-    public void onVerified(SegmentInfo segment) {
-        repairs.onVerified(segment);
-    }
-
-    public void onRepairFailed(StorageException fault) {
-        if (state == State.QUARANTINED) {
-            fail(fault);
-        }
-    }
-
-    /** Leaves the quarantine, with a new core for the repaired log. */
-    public void goOnRepaired(GroupLog recovered) {
-        if (state != State.QUARANTINED) {
-            return;
-        }
-        if (store.damage().isPresent()) {
-            // Reading the repaired log has found more damage.
-            quarantine(store.damage().get(), Long.MAX_VALUE);
-            return;
-        }
-        log.repaired();
-        repairs.over();
-        failure = "";
-        state = State.RUNNING;
+    /** Goes on with a new core for the repaired log. */
+    void resume(GroupLog recovered) {
         access.reopen();
         boolean replaced;
         try {
             begin(recovered);
             replaced = applier.continueAfterRepair(recovered);
         } catch (UnreadableLogException unreadable) {
-            fail(unreadable);
+            health.fail(unreadable);
             return;
         }
         context.observer().onRepaired(name.groupId());
@@ -679,78 +622,20 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         markDirty();
     }
 
-    /** Handles a message with entries that this release cannot read. They are neither stored nor acknowledged. */
-    public void stepUnreadable(NodeId from, PeerMessage.Unreadable message) {
-        if (state == State.RUNNING && message.toStay() == tenure) {
-            UnreadableLogException why =
-                    new UnreadableLogException(message.what() + ", which this release does not know;" + " start node "
-                            + context.self().value() + " with the release that the other nodes run");
-            if (stuck.note(core.lastEntry(), String.valueOf(why.getMessage()))) {
-                log.stuck(why);
-                context.observer().onFailed(name.groupId(), why);
-            }
-        }
-    }
-
-    /** See {@link RepairDesk#acceptLoss}. */
-    public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        repairs.acceptLoss(gone, answer);
-    }
-
-    /** Handles a peer's message about the repair of its log or of this one. */
-    public void stepRepair(NodeId from, PeerMessage.Repair message) {
-        run(() -> {
-            if (!repairs.takes(from, message) && state == State.RUNNING && access.isOpen()) {
-                repairs.help(from, message);
-            }
-        });
-    }
-
-    @Override
-    public void onStorageFailed(StorageException fault) {
-        if (state != State.RUNNING) {
-            return;
-        }
-        if (fault instanceof CorruptLogException && store.damage().isPresent()) {
-            onDamaged(store.damage().get());
-        } else {
-            fail(fault);
-        }
-    }
-
-    /** The store has rejected a write of this replica, which is a bug. */
-    @Override
-    public void onRefused(RuntimeException refusal) {
-        onBug(refusal);
-    }
-
-    private void onBug(Throwable bug) {
-        if (state == State.RUNNING || state == State.QUARANTINED) {
-            log.failedByBug(bug);
-            repairs.stop(repairs::over);
-            tail.clear();
-            fail(bug, "unexpected error: " + bug);
-        } else {
-            log.bugAfterTheEnd(bug);
-        }
-    }
-
-    /** Fails the replica, because its disk has failed or its log holds data that this release cannot read. */
-    void fail(RuntimeException fault) {
-        log.failed(fault);
-        fail(fault, String.valueOf(fault.getMessage()));
-    }
-
-    private void fail(Throwable fault, String why) {
-        state = State.FAILED;
-        ticks.stop();
-        failure = why;
+    void discardWrites() {
         persists.discard();
-        context.observer().onFailed(name.groupId(), fault);
-        end();
     }
 
-    private void end() {
+    void stopTicks() {
+        ticks.stop();
+    }
+
+    void releaseTail() {
+        tail.clear();
+    }
+
+    /** Refuses all requests under way, and gives up the leadership. */
+    void end() {
         listener.onFailed();
         notifier.endLeadership();
         reads.abandon();
