@@ -35,6 +35,10 @@ public final class AppendSession {
     public static final int MAX_UNANSWERED_BATCHES = 256;
 
     private static final long RETRY_MILLIS = 20;
+    private static final long WAITING_RETRY_MILLIS = 1_000;
+
+    /** Even an empty batch takes memory for its objects while it waits. */
+    private static final int MIN_WAITING_BYTES = 256;
 
     /** The protocol's end of a session. It sends the remaining results before it reports the end. */
     public interface Outlet {
@@ -120,7 +124,7 @@ public final class AppendSession {
                 opened.generation(), opened.nextOffset(), streams.api().maxBatchVersion()));
         while (!early.isEmpty()) {
             Early next = early.remove();
-            streams.waiting.remove(next.batch());
+            streams.waiting.giveBack(waitingBytes(next.batch()));
             handOver(next.requestId(), next.batch());
         }
         finishIfDrained();
@@ -158,7 +162,7 @@ public final class AppendSession {
         unansweredBatches++;
         unansweredBytes += batch.payload().size();
         if (state == State.OPENING) {
-            streams.waiting.add(batch);
+            streams.waiting.take(waitingBytes(batch));
             early.add(new Early(requestId, batch));
         } else {
             handOver(requestId, batch);
@@ -179,10 +183,22 @@ public final class AppendSession {
         if (!hasRoom()) {
             return Optional.of(tooManyUnanswered());
         }
-        if (state == State.OPENING && !streams.waiting.admits(batch)) {
-            return Optional.of(WaitingAppends.refusal());
+        if (state == State.OPENING && !streams.waiting.admits(waitingBytes(batch))) {
+            return Optional.of(tooManyWaiting());
         }
         return single ? Optional.empty() : tenant.admitBatch(batch.payload().size());
+    }
+
+    private static int waitingBytes(IncomingBatch batch) {
+        return Math.max(MIN_WAITING_BYTES, batch.payload().size());
+    }
+
+    private Refusal tooManyWaiting() {
+        return Refusal.of(
+                        Reason.OVERLOADED,
+                        "too many appends to unknown topics wait for the metadata leader; the limit is "
+                                + streams.waiting.limit() + " bytes")
+                .retryAfter(WAITING_RETRY_MILLIS);
     }
 
     private Refusal tooManyUnanswered() {
@@ -284,7 +300,7 @@ public final class AppendSession {
         state = State.ENDED;
         permit.release();
         for (Early dropped : early) {
-            streams.waiting.remove(dropped.batch());
+            streams.waiting.giveBack(waitingBytes(dropped.batch()));
             tenant.onAnswered(single ? 0 : dropped.batch().payload().size());
         }
         early.clear();

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.stream;
 
+import io.quorate.node.api.Budget;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadConsistency;
@@ -24,7 +25,9 @@ import org.slf4j.LoggerFactory;
 public final class Streams {
     private static final Logger LOG = LoggerFactory.getLogger(Streams.class);
 
-    final WaitingAppends waiting = new WaitingAppends();
+    /** The bytes of the batches that wait while their sessions open. */
+    final Budget waiting = new Budget(16 << 20);
+
     final DecodeTurns decodeTurns;
 
     private final Supplier<NodeApi> node;

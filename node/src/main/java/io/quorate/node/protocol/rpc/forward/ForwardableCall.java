@@ -8,6 +8,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import io.quorate.node.api.Budget;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.protocol.rpc.ErrorMapping;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ForwardableCall<Q, P> extends SimpleForwardingServerCall<Q, P> {
     private final Forwarder forwarder;
-    private final ForwardBudget requestBytes;
+    private final Budget requestBytes;
     private final boolean alsoIfFollowing;
     private final Context context = Context.current();
 
@@ -37,7 +38,7 @@ final class ForwardableCall<Q, P> extends SimpleForwardingServerCall<Q, P> {
 
     private Optional<Hop<Q, P>> hop = Optional.empty();
 
-    ForwardableCall(ServerCall<Q, P> call, Forwarder forwarder, ForwardBudget requestBytes, boolean alsoIfFollowing) {
+    ForwardableCall(ServerCall<Q, P> call, Forwarder forwarder, Budget requestBytes, boolean alsoIfFollowing) {
         super(call);
         this.forwarder = forwarder;
         this.requestBytes = requestBytes;
@@ -65,7 +66,7 @@ final class ForwardableCall<Q, P> extends SimpleForwardingServerCall<Q, P> {
         if (notLeader.isPresent() && kept != null) {
             hop = forwarder.hopFor(delegate(), kept, notLeader.get(), context);
         } else if (notLeader.isPresent() && overBudget) {
-            Forwarder.refuse(delegate(), requestBytes.refusal(notLeader.get()));
+            Forwarder.refuse(delegate(), Forwarder.overloaded(notLeader.get(), requestBytes, "bytes of requests"));
         } else {
             super.close(status, trailers);
         }
@@ -74,7 +75,8 @@ final class ForwardableCall<Q, P> extends SimpleForwardingServerCall<Q, P> {
     private void hold() {
         if (request != null) {
             long bytes = RequestGuard.requestHeapBytes();
-            if (requestBytes.take(bytes)) {
+            if (requestBytes.admits(bytes)) {
+                requestBytes.take(bytes);
                 heldBytes = bytes;
             } else {
                 request = null;

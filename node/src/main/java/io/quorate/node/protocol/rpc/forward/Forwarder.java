@@ -10,6 +10,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.StatusRuntimeException;
+import io.quorate.node.api.Budget;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.door.stream.UnreadBudget;
@@ -38,14 +39,15 @@ public final class Forwarder implements ServerInterceptor {
 
     static final int MAX_UNARY_CALLS = GrpcServers.MAX_PEER_CALLS_PER_CONNECTION - MAX_READS;
 
+    private static final long OVERLOAD_RETRY_MILLIS = 100;
     private static final long NO_CONTACT_RETRY_MILLIS = 50;
 
     private final String clusterId;
     private final PeerChannels peers;
     private final UnreadBudget unread;
-    private final ForwardBudget requestBytes = new ForwardBudget(MAX_REQUEST_BYTES, "bytes of requests");
-    private final ForwardBudget unaryCalls = new ForwardBudget(MAX_UNARY_CALLS, "requests");
-    private final ForwardBudget reads = new ForwardBudget(MAX_READS, "reads");
+    private final Budget requestBytes = new Budget(MAX_REQUEST_BYTES);
+    private final Budget unaryCalls = new Budget(MAX_UNARY_CALLS);
+    private final Budget reads = new Budget(MAX_READS);
     private final Set<Hop<?, ?>> hops = new LinkedHashSet<>();
 
     public Forwarder(String clusterId, PeerChannels peers, UnreadBudget unread) {
@@ -86,11 +88,13 @@ public final class Forwarder implements ServerInterceptor {
                             .retryAfter(NO_CONTACT_RETRY_MILLIS));
             return Optional.empty();
         }
-        ForwardBudget calls = client.getMethodDescriptor().getType().serverSendsOneMessage() ? unaryCalls : reads;
-        if (!calls.take(1)) {
-            refuse(client, calls.refusal(notLeader));
+        boolean unary = client.getMethodDescriptor().getType().serverSendsOneMessage();
+        Budget calls = unary ? unaryCalls : reads;
+        if (!calls.admits(1)) {
+            refuse(client, overloaded(notLeader, calls, unary ? "requests" : "reads"));
             return Optional.empty();
         }
+        calls.take(1);
         // The context of the client's call carries its caller, deadline, cancellation and account of unread responses.
         Context previous = context.attach();
         try {
@@ -110,6 +114,15 @@ public final class Forwarder implements ServerInterceptor {
     static void refuse(ServerCall<?, ?> call, Refusal refusal) {
         StatusRuntimeException status = ErrorMapping.toStatus(refusal);
         call.close(status.getStatus(), status.getTrailers());
+    }
+
+    static Refusal overloaded(Refusal notLeader, Budget budget, String unit) {
+        return new Refusal(
+                Reason.OVERLOADED,
+                notLeader.message() + "; this node passes on at most " + budget.limit() + " " + unit
+                        + " at a time, and has " + budget.used() + "; send again, or ask the leader",
+                notLeader.metadata(),
+                OVERLOAD_RETRY_MILLIS);
     }
 
     private static Refusal unknownWish(String wish) {

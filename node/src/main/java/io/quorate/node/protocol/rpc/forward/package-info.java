@@ -4,7 +4,7 @@
  *
  * <p>Read {@link io.quorate.node.protocol.rpc.forward.Forwarder} first. {@code ForwardableCall} waits for the local
  * answer, and {@code Hop} asks the leader. {@link io.quorate.node.protocol.rpc.forward.Addressee} admits the request at
- * the leader's peer port. {@code ForwardBudget} limits the memory.
+ * the leader's peer port. {@code Forwarder} limits their number and memory.
  */
 @NullMarked
 package io.quorate.node.protocol.rpc.forward;
