@@ -66,8 +66,13 @@ public final class FakeSecurity implements Security {
         delayed.add(change);
     }
 
-    public void turnStale(Refusal refusal) {
+    /** The lease has run out while the process was paused, and no timer has noticed that yet. */
+    public void wakeUpStale(Refusal refusal) {
         stale = Optional.of(refusal);
+    }
+
+    public void turnStale(Refusal refusal) {
+        wakeUpStale(refusal);
         listeners.forEach(Runnable::run);
     }
 

@@ -449,6 +449,10 @@ public final class Caller {
         return security.state().mode() == SecurityMode.OFF;
     }
 
+    Optional<Refusal> outage() {
+        return outage(opening);
+    }
+
     private Optional<Refusal> outage(Action.Kind action) {
         return action.audience() == Action.Audience.USERS ? security.whyStale() : security.whyUnknown();
     }

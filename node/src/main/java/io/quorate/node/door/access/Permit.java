@@ -9,8 +9,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The right of one append session or read. It is checked when the lane opens and when the rules change, so a batch
- * costs no check. The loss of a permit leaves the other lanes of its stream alone. Event loop only.
+ * The right of one append session or read. It is checked when the lane opens and when the rules change, so no batch
+ * is compared with the rules. The loss of a permit leaves the other lanes of its stream alone. Event loop only.
  */
 public final class Permit {
     private final Caller caller;
@@ -46,6 +46,17 @@ public final class Permit {
                 then.accept(refusal);
             }
         });
+    }
+
+    /**
+     * Revokes the permit if the node's rights may be outdated. Call it before records pass: a process that was paused
+     * handles the input that has waited before a timer notices the end of its lease.
+     */
+    public void revokeIfStale() {
+        Optional<Refusal> outage = caller.outage();
+        if (outage.isPresent()) {
+            revokeIf(right -> outage);
+        }
     }
 
     /** Call this when the lane ends. */

@@ -151,6 +151,7 @@ public final class AppendSession {
      * @param requestId names the batch in its result or refusal
      */
     public void append(long requestId, IncomingBatch batch) {
+        permit.revokeIfStale();
         if (isEnding()) {
             return;
         }

@@ -242,6 +242,7 @@ public final class PartitionRead {
 
         @Override
         public void onEntries(List<LogEntry> entries, Marks marks) {
+            permit.revokeIfStale();
             if (ended) {
                 return;
             }
@@ -271,6 +272,7 @@ public final class PartitionRead {
 
         @Override
         public void onDecoded(Decoder.Decoded decoded) {
+            permit.revokeIfStale();
             Chunk chunk = undecoded;
             if (chunk == null) {
                 return;

@@ -26,6 +26,10 @@ import io.quorate.node.door.login.ClientCertificate;
 import io.quorate.node.door.login.Origin;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.testing.FakeSecurity;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
 import io.quorate.v1.AppendLaneRequest;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.AppendSessionOpen;
@@ -35,6 +39,7 @@ import io.quorate.v1.MultiAppendRequest;
 import io.quorate.v1.MultiAppendResponse;
 import io.quorate.v1.MultiReadRequest;
 import io.quorate.v1.PlainRecord;
+import io.quorate.v1.ReadRequest;
 import io.quorate.wire.tls.Identities;
 import java.time.Duration;
 import java.util.List;
@@ -286,6 +291,35 @@ class GuardedStreamsTest {
         assertEquals("stale [NO_LEADER]", appending(as("admin")).status.getDescription());
         security.unknown = Optional.of(Refusal.of(Reason.NO_LEADER, "unknown"));
         assertEquals("unknown [NO_LEADER]", appending(as("admin")).status.getDescription());
+    }
+
+    @Test
+    @DisplayName("has no waiting batch appended by a node that wakes up with outdated rights")
+    void batchAfterPause() {
+        var stream = appending(as("ann"), "a");
+
+        security.wakeUpStale(Refusal.of(Reason.NO_LEADER, "stale"));
+        append(stream, 1);
+        commitAll();
+
+        assertEquals(List.of("1 NO_LEADER"), outcomes(stream));
+    }
+
+    @Test
+    @DisplayName("gets no waiting records from a node that wakes up with outdated rights")
+    void recordsAfterPause() {
+        var read = new VirtualStream<>(port, LogServiceGrpc.getReadMethod(), as("ann"));
+        read.send(ReadRequest.newBuilder().setTopic("a").build());
+        read.halfClose();
+        int responses = read.responses.size();
+        LogEntry entry = new LogEntry(new EntryId(1, 1), EntryType.RECORDS, 0, 1, 0, Payload.utf8("secret"));
+
+        security.wakeUpStale(Refusal.of(Reason.NO_LEADER, "stale"));
+        port.node.reads.get(0).sink().onEntries(List.of(entry), FakeNodeApi.MARKS);
+        port.loop.runAll();
+
+        assertEquals(responses, read.responses.size());
+        assertEquals("stale [NO_LEADER]", read.status.getDescription());
     }
 
     @Test
