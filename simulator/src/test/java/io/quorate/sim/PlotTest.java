@@ -44,6 +44,12 @@ class PlotTest {
             EnumSet.of(RareState.RECORD_ROTTED_ON_MAJORITY, RareState.RECORD_LOST_EVERYWHERE, RareState.LOSS_ACCEPTED),
             Plot.SLOW_VOTES,
             EnumSet.of(RareState.ELECTED_BY_SLOW_VOTES),
+            Plot.CLOSED_CLUSTER,
+            EnumSet.of(
+                    RareState.STREAM_REFUSED_WITHOUT_ACCESS,
+                    RareState.SESSION_SLOWED_BY_QUOTA,
+                    RareState.ACTION_AUDITED,
+                    RareState.REFUSAL_AUDITED),
             Plot.STALLED_LEADER,
             EnumSet.of(RareState.LEADER_GAVE_UP_FOR_ITS_DISK),
             Plot.STRANDED_LEADER,

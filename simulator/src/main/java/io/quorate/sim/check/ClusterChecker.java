@@ -43,6 +43,8 @@ public final class ClusterChecker {
     private final Map<Long, List<NodeId>> voters = new TreeMap<>();
     private final Set<Long> gone = new TreeSet<>();
     private final Set<Long> coordinators = new TreeSet<>();
+    private final Set<Long> auditLog = new TreeSet<>();
+    private boolean hasAuditLog;
     private final Map<Long, GroupModel> models = new TreeMap<>();
     private TrimListener trims = (group, from, to) -> {};
 
@@ -93,6 +95,22 @@ public final class ClusterChecker {
     public void onCoordinator(long groupId, List<NodeId> replicas) {
         coordinators.add(groupId);
         onGroup(groupId, replicas);
+    }
+
+    /** Notes that the nodes will write records of their own. */
+    public void expectAuditLog() {
+        hasAuditLog = true;
+    }
+
+    /** Registers a partition of the audit log. */
+    public void onAuditLog(long groupId, List<NodeId> replicas) {
+        auditLog.add(groupId);
+        onGroup(groupId, replicas);
+    }
+
+    /** The audit log may get records before it is registered. Clients write only to groups that are. */
+    private boolean isAuditLog(long groupId) {
+        return auditLog.contains(groupId) || (hasAuditLog && !voters.containsKey(groupId));
     }
 
     public boolean isCoordinator(long groupId) {
@@ -224,10 +242,10 @@ public final class ClusterChecker {
         GroupOracle oracle = oracle(groupId);
         long keptFrom = oracle.lowWatermark();
         boolean first = oracle.onApplied(node, entry);
-        if (oracle.lowWatermark() > keptFrom) {
+        if (oracle.lowWatermark() > keptFrom && !isAuditLog(groupId)) {
             trims.onTrimmed(oracle, keptFrom, oracle.lowWatermark());
         }
-        if (first && entry.type() == EntryType.RECORDS) {
+        if (first && entry.type() == EntryType.RECORDS && !isAuditLog(groupId)) {
             history.onCommitted(groupId, entry);
         }
         if (first && sampled.getAsBoolean()) {

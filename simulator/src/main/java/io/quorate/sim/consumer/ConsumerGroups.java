@@ -32,7 +32,6 @@ public final class ConsumerGroups implements Workload.Addition {
     private static final int HEAD_START_MILLIS_MAX = 4_000;
 
     private final SimulationOptions options;
-    private final List<SimulatedNode> nodes;
     private final Workload workload;
     private final Clients clients;
     private final Prng prng;
@@ -48,7 +47,6 @@ public final class ConsumerGroups implements Workload.Addition {
     public ConsumerGroups(
             SimulationOptions options, List<SimulatedNode> nodes, Workload workload, Clients clients, Prng prng) {
         this.options = options;
-        this.nodes = nodes;
         this.workload = workload;
         this.clients = clients;
         this.prng = prng;
@@ -103,11 +101,7 @@ public final class ConsumerGroups implements Workload.Addition {
 
     /** The cluster creates the internal topic by itself, so no client is told its Raft groups. */
     private void awaitCoordinators() {
-        nodes.stream()
-                .filter(node -> !node.isStale())
-                .flatMap(node -> node.api().stream())
-                .flatMap(api -> api.view().internalTopics().stream())
-                .findFirst()
+        clients.internalTopic(GroupApi.TOPIC)
                 .ifPresentOrElse(
                         topic -> topic.partitions().forEach(this::onCoordinator),
                         () -> clients.after(LOOK_MILLIS, "coordinators-wanted", this::awaitCoordinators));

@@ -4,6 +4,7 @@ package io.quorate.sim.consumer;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupOffsets;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.sim.consumer.OffsetChange.Kind;
 import io.quorate.sim.coverage.RareState;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** An operator who keeps fetching the offsets of a consumer group, and tries to commit, reset and delete them. */
 final class GroupOperator {
@@ -66,6 +68,7 @@ final class GroupOperator {
         long sentNanos = clients.time().nowNanos();
         boolean withLag = prng.nextInt(4) == 0;
         group.<GroupOffsets>ask(
+                Actions.getOffsets(group.name(), wanted.stream()),
                 (api, answer) -> api.offsets(group.name(), wanted, withLag, answer),
                 offsets -> {
                     seen = offsets;
@@ -82,6 +85,7 @@ final class GroupOperator {
     private void list() {
         long sentNanos = clients.time().nowNanos();
         group.ask(
+                Actions.LIST_GROUPS,
                 GroupApi::list,
                 groups -> Violation.require(
                         group.owners().memberSince(sentNanos).isEmpty()
@@ -102,8 +106,10 @@ final class GroupOperator {
                 0,
                 List.of(new GroupOffsets.Offset(partition, change.offset(), anyGeneration(), change.text())));
         group.<List<Long>>change(
-                List.of(change), (api, answer) -> api.commit(commit, answer), stored -> clients.sightings()
-                        .met(RareState.COMMITTED_WITHOUT_MEMBER));
+                Actions.commit(group.name(), Stream.of(partition.topic())),
+                List.of(change),
+                (api, answer) -> api.commit(commit, answer),
+                stored -> clients.sightings().met(RareState.COMMITTED_WITHOUT_MEMBER));
     }
 
     private void reset(TopicPartition partition) {
@@ -115,13 +121,16 @@ final class GroupOperator {
                 partition.topic(), OptionalInt.of(partition.partition()), GroupOffsets.To.OFFSET, change.offset());
         GroupOffsets.Reset reset = new GroupOffsets.Reset(group.name(), List.of(target), false, anyGeneration());
         group.<GroupOffsets>change(
-                List.of(change), (api, answer) -> api.reset(reset, answer), moved -> clients.sightings()
-                        .met(RareState.CONSUMER_GROUP_RESET));
+                Actions.reset(group.name(), Stream.of(partition.topic()), false),
+                List.of(change),
+                (api, answer) -> api.reset(reset, answer),
+                moved -> clients.sightings().met(RareState.CONSUMER_GROUP_RESET));
     }
 
     private void delete() {
         long generation = anyGeneration();
         group.<Boolean>change(
+                Actions.deleteGroup(group.name()),
                 List.of(group.offsets().onSent(Kind.DELETION, 0, 0, 0)),
                 (api, answer) -> api.delete(group.name(), generation, answer),
                 deleted -> clients.sightings().met(RareState.CONSUMER_GROUP_DELETED));

@@ -3,6 +3,7 @@ package io.quorate.sim.consumer;
 
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.GroupOffsets;
+import io.quorate.node.door.access.Actions;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.workload.Clients;
@@ -63,7 +64,10 @@ final class GroupSettling {
                     unfinished().orElseThrow());
         }
         group.<GroupDescription>ask(
-                (api, answer) -> api.describe(group.name(), answer), this::onDescription, refusal -> {});
+                Actions.describeGroup(group.name()),
+                (api, answer) -> api.describe(group.name(), answer),
+                this::onDescription,
+                refusal -> {});
         clients.after(LOOK_MILLIS, "group-settles", this::look);
     }
 

@@ -6,6 +6,7 @@ import io.quorate.node.api.GroupMembers.Heartbeat;
 import io.quorate.node.api.GroupMembers.Hello;
 import io.quorate.node.api.GroupMembers.Update;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.door.access.Actions;
 import io.quorate.sim.time.VirtualTime;
 import io.quorate.sim.workload.ClientPort;
 import java.util.ArrayList;
@@ -45,14 +46,17 @@ final class MemberStream {
             }
         };
         sentNanos.add(time.nowNanos());
-        port.call(api ->
-                api.groups().ifOkOrElse(groups -> atNode = Optional.of(groups.join(hello, sink)), sink::onRefused));
+        port.open(
+                Actions.join(hello.group(), hello.topics().stream()),
+                api -> api.groups()
+                        .ifOkOrElse(groups -> atNode = Optional.of(groups.join(hello, sink)), sink::onRefused),
+                sink::onRefused);
     }
 
     void beat(long generation, List<Long> held) {
         Heartbeat heartbeat = new Heartbeat(sentNanos.size(), generation, held);
         sentNanos.add(time.nowNanos());
-        port.call(api -> atNode.ifPresent(stream -> stream.heartbeat(heartbeat)));
+        port.send(door -> atNode.ifPresent(stream -> stream.heartbeat(heartbeat)));
     }
 
     int node() {

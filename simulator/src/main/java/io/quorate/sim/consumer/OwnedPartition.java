@@ -11,6 +11,7 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.check.GroupOracle;
@@ -83,7 +84,10 @@ final class OwnedPartition {
                 false,
                 ReadConsistency.LOCAL);
         Sink sink = new Sink(port, mayWork, new ReadChecker(oracle(), "a member of " + group.name(), position));
-        port.call(api -> api.read(name(), spec, sink).ifOkOrElse(session -> {}, sink::onRefused));
+        port.open(
+                Actions.read(name().topic()),
+                api -> api.read(name(), spec, sink).ifOkOrElse(session -> {}, sink::onRefused),
+                sink::onRefused);
     }
 
     private boolean isGone() {

@@ -5,6 +5,7 @@ import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Action;
 import io.quorate.raft.Prng;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
@@ -85,22 +86,28 @@ final class SimulatedGroup {
     }
 
     /** Sends a request once. Its answer may never come. */
-    <T> void ask(BiConsumer<GroupApi, Consumer<Result<T>>> request, Consumer<T> onValue, Consumer<Refusal> onRefusal) {
+    <T> void ask(
+            Action action,
+            BiConsumer<GroupApi, Consumer<Result<T>>> request,
+            Consumer<T> onValue,
+            Consumer<Refusal> onRefusal) {
         ClientPort port = connect();
         Consumer<Result<T>> answer = result -> port.reply(() -> result.ifOkOrElse(onValue, refusal -> {
             onRefused(refusal);
             onRefusal.accept(refusal);
         }));
-        port.call(api -> api.groups()
-                .ifOkOrElse(
-                        groups -> request.accept(groups, answer),
-                        refusal -> answer.accept(new Result.Refused<>(refusal))));
+        port.ask(
+                action, (grant, done) -> grant.groups().orRefuse(done, groups -> request.accept(groups, done)), answer);
     }
 
     /** As {@link #ask}, for a request that changes offsets. The checker is told the outcome. */
     <T> void change(
-            List<OffsetChange> changes, BiConsumer<GroupApi, Consumer<Result<T>>> request, Consumer<T> onValue) {
+            Action action,
+            List<OffsetChange> changes,
+            BiConsumer<GroupApi, Consumer<Result<T>>> request,
+            Consumer<T> onValue) {
         ask(
+                action,
                 request,
                 value -> {
                     changes.forEach(offsets::onDone);

@@ -9,6 +9,7 @@ import io.quorate.node.api.GroupOffsets;
 import io.quorate.node.api.GroupOffsets.Committed;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.sim.consumer.OffsetChange.Kind;
 import io.quorate.sim.coverage.RareState;
@@ -109,7 +110,10 @@ final class SimulatedMember {
         lease.end();
         boolean keepPartitions = !hello.instanceId().isEmpty() && prng.nextInt(2) == 0;
         group.<Boolean>ask(
-                (api, answer) -> api.leave(group.name(), id(), keepPartitions, answer), left -> {}, refusal -> {});
+                Actions.leave(group.name()),
+                (api, answer) -> api.leave(group.name(), id(), keepPartitions, answer),
+                left -> {},
+                refusal -> {});
     }
 
     private void disconnect() {
@@ -260,14 +264,18 @@ final class SimulatedMember {
             offsets.add(new GroupOffsets.Offset(partition.name(), change.offset(), change.token(), change.text()));
         }
         GroupOffsets.Commit commit = new GroupOffsets.Commit(group.name(), id(), ++commitSequence, offsets);
-        group.<List<Long>>change(changes, (api, answer) -> api.commit(commit, answer), stored -> {
-            for (int i = 0; i < partitions.size(); i++) {
-                partitions.get(i).onCommitted(offsets.get(i).offset());
-                if (stored.get(i) != offsets.get(i).offset()) {
-                    clients.sightings().met(RareState.COMMIT_OVERTAKEN);
-                }
-            }
-        });
+        group.<List<Long>>change(
+                Actions.commit(group.name(), hello.topics().stream()),
+                changes,
+                (api, answer) -> api.commit(commit, answer),
+                stored -> {
+                    for (int i = 0; i < partitions.size(); i++) {
+                        partitions.get(i).onCommitted(offsets.get(i).offset());
+                        if (stored.get(i) != offsets.get(i).offset()) {
+                            clients.sightings().met(RareState.COMMIT_OVERTAKEN);
+                        }
+                    }
+                });
     }
 
     private boolean isGone(OwnedPartition partition) {

@@ -185,7 +185,20 @@ public enum RareState {
     CHANGE_REFUSED_UNDER_MEMBERS,
     COORDINATOR_STARTED_FROM_SNAPSHOT,
     COORDINATOR_INSTALLED_SNAPSHOT(2_000),
-    COORDINATOR_REPAIRED(2_000);
+    COORDINATOR_REPAIRED(2_000),
+    STREAM_REFUSED_WITHOUT_ACCESS,
+    SESSION_ENDED_WITH_ITS_RIGHT,
+    READ_ENDED_WITH_ITS_RIGHT,
+    /** The token of an open stream was revoked, or its user was disabled. */
+    STREAM_ENDED_WITH_ITS_LOGIN,
+    /** A node ended a stream because it could not confirm that its rights were current. */
+    STREAM_ENDED_WITH_THE_LEASE,
+    /** A node served a user after the revocation was acknowledged, within the five seconds. */
+    SERVED_BY_REVOKED_RIGHT,
+    SESSION_SLOWED_BY_QUOTA,
+    READ_SLOWED_BY_QUOTA,
+    ACTION_AUDITED,
+    REFUSAL_AUDITED;
 
     private final int surelyMetBy;
 

@@ -120,7 +120,7 @@ public final class DiskReplacement {
         checker.onReadmissionAsked(node.id());
         ClientPort port = clients.connect(at, prng);
         ClusterChange change = new ClusterChange.ReadmitNode(node.id().value());
-        port.call(api -> api.changeCluster(change, answer -> port.reply(() -> onAnswer(node, port, answer))));
+        port.change(change, answer -> port.reply(() -> onAnswer(node, port, answer)));
         clients.timeout(() -> askAgain(node, port, 0));
     }
 

@@ -27,6 +27,7 @@ public final class PlotFaults {
     private static final long HOUR_MILLIS = 3_600_000;
     private static final long[] CLOCK_MILLIS = {HOUR_MILLIS, 5 * HOUR_MILLIS, 365 * 24 * HOUR_MILLIS};
     private static final int DOWN_MILLIS_MAX = 300;
+    private static final int PAST_LEASE_MILLIS = 7_000;
 
     private final VirtualTime time;
     private final Plot plot;
@@ -70,6 +71,7 @@ public final class PlotFaults {
             case LARGE_MESSAGES_LOST -> new ProgressFaults(context).narrowPaths();
             case SLOW_VOTES -> new ProgressFaults(context).slowDisks();
             case STALLED_LEADER -> new ProgressFaults(context).hangDisks();
+            case CLOSED_CLUSTER -> after(prng.nextInt(CALM_MILLIS_MAX), () -> outlastLease(context));
             case SHARED_DAMAGE -> new DamageFaults(context).start();
             case GROWN_CLUSTER -> new FounderFaults(context, grown).start();
             case STRANDED_LEADER -> after(FIRST_MILLIS, () -> strand(injector));
@@ -104,6 +106,19 @@ public final class PlotFaults {
                 prng.nextInt(batches + 1),
                 awayMillis));
         after(awayMillis + prng.nextInt(CALM_MILLIS_MAX), () -> strand(injector));
+    }
+
+    /** Keeps one node from hearing of revocations, mostly a leader, since it has the sessions. Clients still reach it. */
+    private void outlastLease(PlotContext context) {
+        List<Integer> leading = leaders.get();
+        int node = leading.isEmpty() || prng.nextInt(3) == 0
+                ? 1 + prng.nextInt(options.nodes())
+                : leading.get(prng.nextInt(leading.size()));
+        if (prng.nextInt(3) == 0) {
+            context.inject(Kind.PAUSE, node, PAST_LEASE_MILLIS);
+        } else {
+            context.inject(Kind.STRAND, node, 0, 0, 0, PAST_LEASE_MILLIS);
+        }
     }
 
     /** Always picks from the same minority of nodes, so that the other clocks stay right. */

@@ -109,6 +109,18 @@ public enum Invariant {
     EVERY_RECORD_IS_CONSUMED,
     /** After all faults have ended, the running members share the partitions, and the generation stops changing. */
     GENERATION_SETTLES,
+    /** No node accepts a batch of a user, or delivers records to it, if the user never had the right. */
+    SERVED_ONLY_WITH_THE_RIGHT,
+    /** Five seconds after a rule, token or user was revoked, no node serves records by it, even if it is cut off. */
+    REVOKED_WITHIN_FIVE_SECONDS,
+    /** A user writes and reads no more at a node than its quota allows. */
+    STAYS_WITHIN_ITS_QUOTA,
+    /** A session that waits for its pace is never refused for its quota. */
+    SLOWED_INSTEAD_OF_REFUSED,
+    /** The audit log has no action twice or that was not done, and no secret. */
+    AUDIT_LOG_IS_TRUE,
+    /** Every action and refusal gets into the audit log, unless its node's process ends first. */
+    AUDIT_LOG_IS_COMPLETE,
     /** A node gives no impossible answer, such as calling a valid request invalid. */
     ANSWER_PLAUSIBLE,
     /** While a majority is healthy and connected, writes are committed within a bounded time. */

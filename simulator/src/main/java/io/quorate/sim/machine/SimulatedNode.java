@@ -10,10 +10,11 @@ import io.quorate.node.NodeRuntime;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.PortsView;
-import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.cluster.coordinator.GroupSettings;
+import io.quorate.node.cluster.security.FirstAdministrator;
 import io.quorate.node.cluster.security.SecuritySetup;
+import io.quorate.node.door.Door;
 import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
@@ -31,11 +32,13 @@ import io.quorate.sim.time.TraceHash;
 import io.quorate.sim.time.VirtualExecutor;
 import io.quorate.sim.time.VirtualLoop;
 import io.quorate.sim.time.VirtualTime;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +53,7 @@ public final class SimulatedNode {
     private static final int FLUSH_REPORT_LATE_ONE_IN = 40;
     private static final int READ_REPORT_LATE_ONE_IN = 4;
     private static final long START_AGAIN_NANOS = 200_000_000L;
+    private static final long MAX_UNREAD_BYTES = 16 << 20;
 
     private final NodeId id;
     private final SimulationOptions options;
@@ -83,6 +87,7 @@ public final class SimulatedNode {
     private @Nullable NodeThreads threads;
 
     private @Nullable NodeRuntime runtime;
+    private @Nullable Door door;
 
     /** The services that all nodes of a run share. */
     public record World(
@@ -217,6 +222,12 @@ public final class SimulatedNode {
         security = new SecuritySetup(Optional.empty(), () -> ports);
     }
 
+    /** Gives the node TLS and the file of the first administrator, from its next start on. */
+    public void secure(FirstAdministrator administrator) {
+        PortsView ports = new PortsView(true, "require", "", OptionalLong.empty(), 0, 0, 0, 0, "", false, 0);
+        security = new SecuritySetup(Optional.of(administrator), () -> ports);
+    }
+
     public boolean foundsWithoutOthers() {
         return foundsWithoutOthers;
     }
@@ -327,7 +338,22 @@ public final class SimulatedNode {
         if (disk.isForeign()) {
             throw new Violation(Invariant.VOTES_ONLY_WITH_ITS_MEMORY, id + " starts on the disk of another node");
         }
+        openDoor();
         started = true;
+    }
+
+    private void openDoor() {
+        Executor worker = threads().background();
+        door = new Door(
+                clusterId(),
+                runtime()::api,
+                threads().loop(),
+                worker,
+                worker,
+                bytes -> Arrays.fill(bytes, (byte) starts),
+                settings.maxInflightBytes(),
+                MAX_UNREAD_BYTES);
+        door.open(runtime().security());
     }
 
     private void onOpened() {
@@ -494,6 +520,11 @@ public final class SimulatedNode {
         }
     }
 
+    /** As {@link #onLoop}, for a client. */
+    public void atDoor(Consumer<Door> request) {
+        onLoop(api -> request.accept(requireNonNull(door)));
+    }
+
     /** The API, for inspection between events; empty unless the node is running. */
     public Optional<NodeApi> api() {
         return up && started && !stopping ? Optional.of(runtime().api()) : Optional.empty();
@@ -506,12 +537,12 @@ public final class SimulatedNode {
                         .anyMatch(group -> group.role() == ClusterView.ReplicaRole.LEADER);
     }
 
-    /** Whether the node leads a partition now. The registry and the coordinators do not count. */
+    /** Whether the node leads a partition now. The registry and the internal topics do not count. */
     public boolean leadsPartition() {
         return api().isPresent()
                 && api().get().view().localGroups().stream()
                         .anyMatch(group -> group.groupId() > 0
-                                && !group.topic().equals(GroupApi.TOPIC)
+                                && !group.topic().startsWith("@")
                                 && group.role() == ClusterView.ReplicaRole.LEADER);
     }
 

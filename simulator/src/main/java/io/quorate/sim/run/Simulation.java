@@ -35,6 +35,7 @@ import io.quorate.sim.scenario.SimulationOptions;
 import io.quorate.sim.time.Timeline;
 import io.quorate.sim.time.TraceHash;
 import io.quorate.sim.time.VirtualTime;
+import io.quorate.sim.user.ClosedCluster;
 import io.quorate.sim.workload.Clients;
 import io.quorate.sim.workload.Flood;
 import io.quorate.sim.workload.Growth;
@@ -44,6 +45,7 @@ import io.quorate.sim.workload.Workload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /**
@@ -69,6 +71,7 @@ public final class Simulation {
     private static final int RACES_IN_ONE_RUN_OF = 3;
     private static final long DISK_REPLACEMENT_SALT = 0x526F6F6DL;
     private static final long CONSUMER_SALT = 0x47726F757073L;
+    private static final long USER_SALT = 0x5573657273L;
     private static final long PLOT_SALT = 0x506C6F744FL;
     private static final long EARLIER_SALT = 0x4561726C696572L;
     private static final int DISK_CHECK_ONE_IN = 64;
@@ -93,6 +96,7 @@ public final class Simulation {
     private final FaultInjector faults;
     private final Workload workload;
     private final Optional<ConsumerGroups> consumers;
+    private final Optional<ClosedCluster> users;
     private final Convergence convergence;
     private long events;
 
@@ -148,7 +152,8 @@ public final class Simulation {
         TrueTime trueTime = new TrueTime(time, nodes, options);
         checker.whenTrimmed(trueTime::onTrimmed);
         workload = new Workload(options, clients, trueTime, prng.split());
-        if (scenario.plot() != Plot.NONE) {
+        boolean closed = scenario.plot() == Plot.CLOSED_CLUSTER;
+        if (scenario.plot() != Plot.NONE && !closed) {
             workload.addProbingReaders();
         }
         if (churns) {
@@ -163,6 +168,10 @@ public final class Simulation {
                         options, nodes, workload, clients, new Prng(scenario.seed() ^ CONSUMER_SALT)))
                 : Optional.empty();
         consumers.ifPresent(workload::add);
+        users = closed
+                ? Optional.of(new ClosedCluster(nodes, workload, clients, new Prng(scenario.seed() ^ USER_SALT)))
+                : Optional.empty();
+        users.ifPresent(workload::add);
         Prng lingerPrng = new Prng(scenario.seed() ^ LINGER_SALT);
         if (lingerPrng.nextInt(LINGERERS_IN_ONE_RUN_OF) == 0
                 && !scenario.reductions().contains(Reduction.NO_PLAIN_WRITERS)) {
@@ -242,8 +251,9 @@ public final class Simulation {
         nodes.forEach(SimulatedNode::start);
         workload.start();
         if (scenario.plot() == Plot.NONE) {
-            consumers.ifPresent(this::giveHeadStart);
+            consumers.ifPresent(groups -> giveHeadStart(groups::wantHeadStart));
         }
+        users.ifPresent(cluster -> giveHeadStart(cluster::wantsHeadStart));
         faults.start(scenario.faults());
         int endMillis = scenario.faultyMillis().orElse((int) time.nowMillis() + options.faultyMillis());
         runUntil(Math.max(time.nowNanos(), endMillis * 1_000_000L));
@@ -270,13 +280,13 @@ public final class Simulation {
                 sightings);
     }
 
-    /** Holds the faults back until the groups work. Otherwise they would often end before the first commit. */
-    private void giveHeadStart(ConsumerGroups groups) {
+    /** Holds the faults back until the groups or users work. Otherwise they would often end before that. */
+    private void giveHeadStart(BooleanSupplier wanted) {
         long firstScriptedNanos = scenario.faults().orElse(List.of()).stream()
                 .mapToLong(Fault::atNanos)
                 .min()
                 .orElse(Long.MAX_VALUE);
-        while (groups.wantHeadStart() && time.nowNanos() + HEAD_START_STEP_NANOS <= firstScriptedNanos) {
+        while (wanted.getAsBoolean() && time.nowNanos() + HEAD_START_STEP_NANOS <= firstScriptedNanos) {
             runUntil(time.nowNanos() + HEAD_START_STEP_NANOS);
         }
     }

@@ -36,7 +36,12 @@ public enum Plot {
      */
     GROWN_CLUSTER(25),
     /** The disk of a leader hangs for longer than it may lead with it, while its followers are healthy. */
-    STALLED_LEADER(15);
+    STALLED_LEADER(15),
+    /**
+     * The cluster has users with quotas, whose rules and tokens are revoked. One node is cut off or paused for longer than
+     * it may serve by its old rights.
+     */
+    CLOSED_CLUSTER(100);
 
     /** Plots need at least this many replicas, so that a majority survives the loss of one. */
     public static final int REPLICAS_MIN = 3;
@@ -63,6 +68,7 @@ public enum Plot {
             // Clients must be served meanwhile, so nothing else may fail.
             case LARGE_MESSAGES_LOST, SLOW_VOTES, STALLED_LEADER -> drawn.calm().trimmingSoon();
             case SHARED_DAMAGE -> drawn.calm();
+            case CLOSED_CLUSTER -> (prng.nextInt(3) == 0 ? drawn.calm() : drawn).outlastingLeases();
             case WRONG_CLOCKS -> base.keepingForAnHour();
             case GROWN_CLUSTER -> base.trimmingSoon().growingFrom(prng.nextInt(3) > 0 ? 1 : 3);
         };
@@ -70,7 +76,7 @@ public enum Plot {
 
     /** Whether the plot can happen with these options. A cluster that grows gets its replicas later. */
     public boolean fits(SimulationOptions options) {
-        return this == GROWN_CLUSTER || options.replicationFactor() >= REPLICAS_MIN;
+        return this == GROWN_CLUSTER || this == CLOSED_CLUSTER || options.replicationFactor() >= REPLICAS_MIN;
     }
 
     static Plot drawnBy(long seed) {

@@ -75,9 +75,9 @@ public record Scenario(
         return new Scenario(seed, reductions, plot, wanted, faultyMillis, faults);
     }
 
-    /** The reductions that apply. Consumer groups take the place of other clients, so that their runs cost no more. */
+    /** The reductions that apply. Consumer groups and users take the place of other clients, so that their runs cost no more. */
     public Set<Reduction> allReductions() {
-        return hasConsumerGroups
+        return hasConsumerGroups || plot == Plot.CLOSED_CLUSTER
                 ? with(Reduction.ONE_TOPIC).with(Reduction.ONE_PRODUCER).with(Reduction.NO_READERS).reductions
                 : reductions;
     }

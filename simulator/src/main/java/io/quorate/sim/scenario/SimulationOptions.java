@@ -425,6 +425,31 @@ public record SimulationOptions(
                 clockErrorMillisMax);
     }
 
+    /** A copy whose faults last long enough for a revocation and the five seconds after it. */
+    SimulationOptions outlastingLeases() {
+        return new SimulationOptions(
+                nodes,
+                topics,
+                partitions,
+                replicationFactor,
+                LONG_FAULTY_MILLIS,
+                tickMillis,
+                raft,
+                logStore,
+                diskLimits,
+                housekeepingMillis,
+                maxInflightBytes,
+                loopTurnNanosMax,
+                clockDrift,
+                network,
+                disk,
+                faults,
+                workload,
+                blackout,
+                retentionMillis,
+                clockErrorMillisMax);
+    }
+
     private static int unless(Set<Reduction> without, Reduction reduction, int drawn, int instead) {
         return without.contains(reduction) ? instead : drawn;
     }

@@ -70,6 +70,11 @@ public final class NodeClock implements Clock {
         originNanos += now - nanoTime();
     }
 
+    /** The length of a true period by the monotonic clock, at its present rate. */
+    public long measured(long trueMillis) {
+        return trueMillis * ratePermille / 1000;
+    }
+
     /** Converts a delay on this clock to true time. Rounds up, so that a timer never fires early by this clock. */
     long toTrueNanos(long delayNanos) {
         return (Math.min(delayNanos, NEVER_NANOS) + ratePermille - 1) / ratePermille * 1000 + 1000;

@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /** Makes the batches of one writer, in the real format. Each record holds the writer's name and a number. */
-final class BatchMaker {
+public final class BatchMaker {
     private final String writer;
     private final long groupId;
     private final long producerId;
@@ -25,7 +25,7 @@ final class BatchMaker {
     private long nextNumber;
 
     /** @param producerId 0 for a writer that is not idempotent */
-    BatchMaker(
+    public BatchMaker(
             String writer, long groupId, long producerId, ClientHistory history, WorkloadOptions options, Prng prng) {
         this.writer = writer;
         this.groupId = groupId;
@@ -35,7 +35,7 @@ final class BatchMaker {
         this.prng = prng;
     }
 
-    SentBatch next(long timestampMillis) {
+    public SentBatch next(long timestampMillis) {
         int records = 1 + prng.nextInt(options.recordsMax());
         RecordBatchBuilder builder = new RecordBatchBuilder(256);
         RecordBatchBuilder version2 = RecordBatchBuilder.version2(256, BatchCompressor.NONE);

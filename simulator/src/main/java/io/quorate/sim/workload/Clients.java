@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.workload;
 
+import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.door.login.Credentials;
 import io.quorate.raft.Prng;
 import io.quorate.sim.check.ClusterChecker;
 import io.quorate.sim.coverage.RareState;
@@ -14,6 +16,7 @@ import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.scenario.SimulationOptions.WorkloadOptions;
 import io.quorate.sim.time.VirtualTime;
 import java.util.List;
+import java.util.Optional;
 
 /** The services that all clients of a run share: connections, timeouts and checkers. */
 public final class Clients {
@@ -27,6 +30,7 @@ public final class Clients {
     private final Sightings sightings;
     private final WorkloadOptions options;
     private final int retentionMillis;
+    private Credentials credentials = Credentials.NONE;
 
     public Clients(
             VirtualTime time,
@@ -61,7 +65,7 @@ public final class Clients {
         return sightings;
     }
 
-    WorkloadOptions options() {
+    public WorkloadOptions options() {
         return options;
     }
 
@@ -70,10 +74,25 @@ public final class Clients {
         return new TopicSettings(0, retentionMillis, options.retentionBytes());
     }
 
+    /** Sets the credentials of all later requests. */
+    public void logInWith(Credentials shown) {
+        credentials = shown;
+    }
+
     /** Connects to the given node, or to a random one if {@code nodeId} is 0. */
     public ClientPort connect(int nodeId, Prng prng) {
         SimulatedNode node = nodes.get(nodeId > 0 ? nodeId - 1 : prng.nextInt(nodes.size()));
-        return new ClientPort(time, node, 1_000L * (1 + prng.nextInt(LATENCY_MICROS_MAX)));
+        return new ClientPort(time, node, 1_000L * (1 + prng.nextInt(LATENCY_MICROS_MAX)), credentials);
+    }
+
+    /** An internal topic, as soon as any node knows it. */
+    public Optional<TopicView> internalTopic(String name) {
+        return nodes.stream()
+                .filter(node -> !node.isStale())
+                .flatMap(node -> node.api().stream())
+                .flatMap(api -> api.view().internalTopics().stream())
+                .filter(topic -> topic.name().equals(name))
+                .findFirst();
     }
 
     /** Runs a step of a client after a pause. */
@@ -82,7 +101,7 @@ public final class Clients {
     }
 
     /** Runs {@code retry} after a short random pause. */
-    void backOff(Prng prng, Runnable retry) {
+    public void backOff(Prng prng, Runnable retry) {
         time.schedule(1_000_000L * (1 + prng.nextInt(BACKOFF_MILLIS_MAX)), "client-backoff", retry);
     }
 

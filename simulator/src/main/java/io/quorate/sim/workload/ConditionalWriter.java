@@ -7,6 +7,7 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.check.GroupOracle;
@@ -84,7 +85,7 @@ final class ConditionalWriter {
     private Attempt send(SentBatch batch, int node) {
         Attempt attempt = new Attempt(clients.connect(node, prng), batch, prng.nextInt(2) == 0);
         clients.checker().history().onAttempt(batch);
-        attempt.port.call(attempt::append);
+        attempt.port.open(Actions.append(partition.name().topic()), attempt::append, attempt::onRefused);
         return attempt;
     }
 

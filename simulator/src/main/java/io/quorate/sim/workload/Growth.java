@@ -3,7 +3,6 @@ package io.quorate.sim.workload;
 
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.Result;
-import io.quorate.node.api.TopicSettings;
 import io.quorate.raft.Prng;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.machine.SimulatedNode;
@@ -109,11 +108,11 @@ public final class Growth implements Workload.Addition {
     }
 
     private void ask(ClientPort port, String topic, int replicas) {
-        port.call(api -> api.alterTopic(topic, 0, TopicSettings.Change.NONE, 0, replicas, answer -> {
+        port.resize(topic, replicas, answer -> {
             if (answer instanceof Result.Ok<TopicView> ok && isSettled(ok.value(), replicas)) {
                 resizing.remove(topic);
             }
-        }));
+        });
     }
 
     private static boolean isSettled(TopicView topic, int replicas) {

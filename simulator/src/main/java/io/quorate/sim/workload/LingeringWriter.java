@@ -10,6 +10,7 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.check.SentBatch;
@@ -71,7 +72,7 @@ final class LingeringWriter {
         Session opening =
                 new Session(clients.connect(hintedNode, prng), clients.time().nowMillis() + lifeMillis);
         session = opening;
-        opening.port.call(api -> open(opening, api));
+        opening.port.open(Actions.append(partition.name().topic()), api -> open(opening, api), refusal -> {});
         clients.timeout(() -> {
             if (opening.target == null) {
                 reconnect(opening, 0);
@@ -106,14 +107,18 @@ final class LingeringWriter {
         toMake--;
         SentBatch batch = batches.next(clients.time().nowMillis());
         clients.checker().history().onAttempt(batch);
-        over.port.call(api -> append(over, api, batch));
+        over.port.send(door -> append(over, batch));
         clients.time()
                 .schedule(1_000_000L * (1 + prng.nextInt(PAUSE_MILLIS_MAX)), "lingerer-pause", () -> sendNext(over));
     }
 
     /** On the node's loop. */
-    private void append(Session over, NodeApi api, SentBatch batch) {
-        if (leadsLaterGeneration(api, over.target().generation())) {
+    private void append(Session over, SentBatch batch) {
+        if (over.port
+                .node()
+                .api()
+                .filter(api -> leadsLaterGeneration(api, over.target().generation()))
+                .isPresent()) {
             clients.sightings().met(RareState.APPEND_OF_EARLIER_LEADERSHIP_ARRIVED);
         }
         over.target().append(Payload.wrap(batch.bytes().toByteArray()), new Answer(over, batch));

@@ -64,20 +64,18 @@ final class Mover {
         }
         ClusterChange change = new ClusterChange.MovePartition(
                 partition.name().topic(), partition.name().partition(), wanted);
-        clients.connect(0, prng)
-                .call(api -> api.changeCluster(change, answer -> {
-                    if (answer instanceof Result.Refused<ClusterChange.Accepted> refused) {
-                        Reason reason = refused.refusal().reason();
-                        clients.verdict()
-                                .require(
-                                        reason != Reason.INTERNAL
-                                                && (mayBeResized || reason != Reason.INVALID_ARGUMENT),
-                                        Invariant.ANSWER_PLAUSIBLE,
-                                        () -> "a move of " + partition.name() + " to " + wanted + " was refused: "
-                                                + refused.refusal());
-                    } else {
-                        clients.sightings().met(RareState.PARTITION_MOVED);
-                    }
-                }));
+        clients.connect(0, prng).change(change, answer -> {
+            if (answer instanceof Result.Refused<ClusterChange.Accepted> refused) {
+                Reason reason = refused.refusal().reason();
+                clients.verdict()
+                        .require(
+                                reason != Reason.INTERNAL && (mayBeResized || reason != Reason.INVALID_ARGUMENT),
+                                Invariant.ANSWER_PLAUSIBLE,
+                                () -> "a move of " + partition.name() + " to " + wanted + " was refused: "
+                                        + refused.refusal());
+            } else {
+                clients.sightings().met(RareState.PARTITION_MOVED);
+            }
+        });
     }
 }

@@ -132,8 +132,7 @@ public final class NodeChurn {
     /** Asks any node once. The next look shows whether it has helped. */
     private void tryToReadmit(SimulatedNode newcomer) {
         ClientPort port = clients.connect(0, prng);
-        port.call(api ->
-                api.changeCluster(new ClusterChange.ReadmitNode(newcomer.id().value()), answer -> port.close()));
+        port.change(new ClusterChange.ReadmitNode(newcomer.id().value()), answer -> port.close());
     }
 
     // ---- remove
@@ -183,20 +182,20 @@ public final class NodeChurn {
     /** Requests the change until it is complete. Every change is safe to repeat. */
     private void ask(ClusterChange change, int at, Completion completion) {
         ClientPort port = clients.connect(at, prng);
-        port.call(api -> api.changeCluster(change, answer -> {
+        port.change(change, answer -> {
             if (!port.isOpen()) {
                 return;
             }
             if (answer instanceof Result.Refused<ClusterChange.Accepted> refused) {
                 port.reply(() -> onRefused(change, port, refused.refusal(), completion));
-            } else if (completion.onAccepted(api)) {
+            } else if (port.node().api().filter(completion::onAccepted).isPresent()) {
                 port.close();
             } else {
                 lastAnswer =
                         ((Result.Ok<ClusterChange.Accepted>) answer).value().message();
                 port.reply(() -> askAgain(change, port, 0, completion));
             }
-        }));
+        });
         clients.timeout(() -> askAgain(change, port, 0, completion));
     }
 

@@ -8,6 +8,7 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.check.SentBatch;
@@ -47,7 +48,10 @@ final class PlainWriter {
         ClientPort current = clients.connect(hintedNode, prng);
         port = current;
         clients.checker().history().onAttempt(batch);
-        current.call(api -> append(current, api, batch));
+        current.open(
+                Actions.append(partition.name().topic()),
+                api -> append(current, api, batch),
+                new Answer(current, batch)::onRefused);
         clients.timeout(() -> goOn(current, 0));
     }
 

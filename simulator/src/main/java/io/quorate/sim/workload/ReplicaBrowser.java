@@ -9,6 +9,7 @@ import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.check.ReadChecker;
@@ -61,7 +62,8 @@ final class ReplicaBrowser {
         ClientPort port = clients.connect(0, prng);
         ShortRead read = new ShortRead(port);
         last = Optional.of(read);
-        port.call(api -> read.open(api, new ReadSpec(from, OptionalLong.empty(), 0, false, consistency)));
+        ReadSpec spec = new ReadSpec(from, OptionalLong.empty(), 0, false, consistency);
+        port.open(Actions.read(partition.name().topic()), api -> read.open(api, spec), read::onRefused);
     }
 
     void finish() {
@@ -87,7 +89,7 @@ final class ReplicaBrowser {
          */
         private boolean isOver() {
             if (!ended && clients.time().nowNanos() - begunNanos > LONGEST_NANOS) {
-                port.call(api -> close());
+                port.send(door -> close());
                 return true;
             }
             return ended;
@@ -131,7 +133,7 @@ final class ReplicaBrowser {
                 reader.onHighWatermark(marks.highWatermark());
             });
             if (deliveriesLeft == 0) {
-                port.reply(() -> port.call(api -> close()));
+                port.reply(() -> port.send(door -> close()));
             }
         }
 

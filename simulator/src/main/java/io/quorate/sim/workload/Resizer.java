@@ -3,7 +3,6 @@ package io.quorate.sim.workload;
 
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.Result;
-import io.quorate.node.api.TopicSettings;
 import io.quorate.raft.Prng;
 import io.quorate.sim.coverage.RareState;
 import java.util.function.BooleanSupplier;
@@ -43,12 +42,11 @@ final class Resizer {
 
     private void resize(boolean raise) {
         int replicas = raise ? fewest + STEP : fewest;
-        clients.connect(0, prng)
-                .call(api -> api.alterTopic(topic, 0, TopicSettings.Change.NONE, 0, replicas, answer -> {
-                    if (answer instanceof Result.Ok<TopicView>) {
-                        raised = raise;
-                        clients.sightings().met(raise ? RareState.REPLICAS_RAISED : RareState.REPLICAS_LOWERED);
-                    }
-                }));
+        clients.connect(0, prng).resize(topic, replicas, answer -> {
+            if (answer instanceof Result.Ok<TopicView>) {
+                raised = raise;
+                clients.sightings().met(raise ? RareState.REPLICAS_RAISED : RareState.REPLICAS_LOWERED);
+            }
+        });
     }
 }

@@ -9,6 +9,7 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.check.GroupOracle;
@@ -136,7 +137,10 @@ final class SimulatedProducer {
         OptionalLong generation = clients.options().nameGenerations() && knownGeneration > 0
                 ? OptionalLong.of(knownGeneration)
                 : OptionalLong.empty();
-        opening.port.call(api -> open(opening, api, generation));
+        opening.port.open(
+                Actions.append(partition.name().topic()),
+                api -> open(opening, api, generation),
+                refusal -> opening.port.reply(() -> onRefused(opening, refusal)));
     }
 
     /** On the node's loop. */
@@ -168,7 +172,7 @@ final class SimulatedProducer {
         over.anySent = true;
         clients.checker().history().onAttempt(batch);
         Payload copy = batch.copy(mixesVersions && prng.nextInt(2) == 0);
-        over.port.call(api -> over.target().append(copy, new Answer(over, batch, first)));
+        over.port.send(door -> over.target().append(copy, new Answer(over, batch, first)));
     }
 
     /** Checks an answer at once, on the node's loop. The producer receives the answer later, or never. */

@@ -10,6 +10,7 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.check.ReadChecker;
@@ -62,7 +63,7 @@ final class SimulatedReader {
         Sink last = current;
         current = null;
         if (last != null) {
-            last.port.call(api -> last.cancel());
+            last.port.send(door -> last.cancel());
         }
     }
 
@@ -72,7 +73,7 @@ final class SimulatedReader {
         }
         Sink opening = new Sink(clients.connect(node, prng));
         current = opening;
-        opening.port.call(opening::open);
+        opening.port.open(Actions.read(partition.name().topic()), opening::open, opening::onRefused);
         // A reader cannot tell a dead node from one without new records, so it changes nodes regularly.
         clients.time()
                 .schedule(
@@ -86,7 +87,7 @@ final class SimulatedReader {
             return;
         }
         clients.sightings().met(RareState.READER_MOVED);
-        from.port.call(api -> from.cancel());
+        from.port.send(door -> from.cancel());
         current = null;
         clients.backOff(prng, () -> open(node));
     }
@@ -167,7 +168,7 @@ final class SimulatedReader {
             judgeEnd(marks);
             credit--;
             if (credit <= 0) {
-                port.reply(() -> port.call(api -> refill()));
+                port.reply(() -> port.send(door -> refill()));
             }
         }
 

@@ -5,6 +5,7 @@ import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.sim.check.ReadChecker;
 import io.quorate.sim.coverage.RareState;
@@ -44,7 +45,7 @@ final class TailReader {
         // The answer must cover all records that are acknowledged now, before the request is sent.
         long acknowledged = clients.checker().history().acknowledgedUpTo(partition.groupId());
         node = 0;
-        port.call(api -> ask(port, api, acknowledged));
+        port.open(Actions.getTail(partition.name().topic()), api -> ask(port, api, acknowledged), refusal -> {});
         clients.time().schedule(1_000_000L * (1 + prng.nextInt(PAUSE_MILLIS_MAX)), "tail-pause", this::start);
     }
 

@@ -5,6 +5,7 @@ import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
@@ -41,7 +42,8 @@ final class TimeLookupClient {
         if (!records.isEmpty()) {
             long some = records.get(prng.nextInt(records.size())).timestampMillis();
             long millis = some + prng.nextInt(3) - 1;
-            clients.connect(0, prng).call(api -> ask(api, millis));
+            clients.connect(0, prng)
+                    .open(Actions.findOffset(partition.name().topic()), api -> ask(api, millis), refusal -> {});
         }
         clients.time().schedule(1_000_000L * (1 + prng.nextInt(PAUSE_MILLIS_MAX)), "time-pause", this::start);
     }

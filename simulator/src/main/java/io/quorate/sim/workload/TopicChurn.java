@@ -7,6 +7,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.coverage.RareState;
@@ -106,7 +107,10 @@ public final class TopicChurn {
     private void delete(int node) {
         ClientPort current = clients.connect(node, prng);
         port = current;
-        current.call(api -> api.deleteTopic(TOPIC, groupId, result -> current.reply(() -> onAnswer(current, result))));
+        current.<Boolean>ask(
+                Actions.deleteTopic(TOPIC),
+                (grant, done) -> grant.node().deleteTopic(TOPIC, groupId, done),
+                result -> current.reply(() -> onAnswer(current, result)));
         clients.timeout(() -> {
             if (current == port) {
                 mayBeGone = true;

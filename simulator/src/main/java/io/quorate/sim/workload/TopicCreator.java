@@ -2,10 +2,11 @@
 package io.quorate.sim.workload;
 
 import io.quorate.node.api.ClusterView.TopicView;
-import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Actions;
+import io.quorate.node.door.access.Grant;
 import io.quorate.raft.Prng;
 import io.quorate.sim.invariant.Invariant;
 import java.util.List;
@@ -66,7 +67,10 @@ final class TopicCreator {
         ClientPort current = clients.connect(node, prng);
         port = current;
         boolean query = mayExist && prng.nextInt(2) == 0;
-        current.call(query ? api -> onAnswer(current, api.topic(topic)) : api -> create(current, api));
+        current.ask(
+                query ? Actions.describeTopic(topic) : Actions.createTopic(topic),
+                query ? this::describe : this::create,
+                (Result<TopicView> result) -> onAnswer(current, result));
         clients.timeout(() -> {
             if (current == port) {
                 mayExist = true;
@@ -76,10 +80,12 @@ final class TopicCreator {
         });
     }
 
-    /** On the node's loop. */
-    private void create(ClientPort current, NodeApi api) {
-        api.createTopic(
-                topic, partitions, replicationFactor, clients.topicSettings(), result -> onAnswer(current, result));
+    private void describe(Grant grant, Consumer<Result<TopicView>> answer) {
+        answer.accept(grant.node().topic(topic));
+    }
+
+    private void create(Grant grant, Consumer<Result<TopicView>> answer) {
+        grant.node().createTopic(topic, partitions, replicationFactor, clients.topicSettings(), answer);
     }
 
     /** On the node's loop. */

@@ -5,6 +5,7 @@ import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.check.GroupOracle;
@@ -41,7 +42,8 @@ final class TrueTimeLookupClient {
         if (!oracle.records().isEmpty()) {
             LogEntry some = oracle.records().get(prng.nextInt(oracle.records().size()));
             long since = TrueTime.surelyBefore(some, prng.nextInt(EARLIER_MILLIS_MAX));
-            clients.connect(0, prng).call(api -> ask(api, some, since));
+            clients.connect(0, prng)
+                    .open(Actions.findOffset(partition.name().topic()), api -> ask(api, some, since), refusal -> {});
         }
         clients.time().schedule(1_000_000L * (1 + prng.nextInt(PAUSE_MILLIS_MAX)), "time-pause", this::start);
     }
