@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /** An operator who keeps fetching the offsets of a consumer group, and tries to commit, reset and delete them. */
 final class GroupOperator {
     private static final int PAUSE_MILLIS_MAX = 100;
-    /** One step in this many deletes the group. A few more commit, reset or list, and the rest fetch. */
+    /** One step in this many deletes the group. A few more change offsets or list, and the rest fetch. */
     private static final int CHOICES = 16;
 
     private final SimulatedGroup group;
@@ -54,6 +54,7 @@ final class GroupOperator {
             case 7 -> list();
             // Fetches put off the expiry, so the operator sometimes stays away.
             case 8 -> pauseMillis += prng.nextInt(2 * ConsumerGroups.SHORT_EXPIRY_MILLIS);
+            case 9 -> anyPartition().map(TopicPartition::topic).ifPresent(this::deleteOffsets);
             default -> fetch(topics.get(), () -> {});
         }
         clients.after(pauseMillis, "group-operator", this::step);
@@ -134,6 +135,23 @@ final class GroupOperator {
                 List.of(group.offsets().onSent(Kind.DELETION, 0, 0, 0)),
                 (api, answer) -> api.delete(group.name(), generation, answer),
                 deleted -> clients.sightings().met(RareState.CONSUMER_GROUP_DELETED));
+    }
+
+    /** Like a reset, the request names no group id. A lasting topic is one that every member reads. */
+    private void deleteOffsets(String topic) {
+        if (topic.equals(TopicChurn.TOPIC)) {
+            return;
+        }
+        long generation = anyGeneration();
+        group.<Boolean>change(
+                Actions.deleteOffsets(group.name(), Stream.of(topic)),
+                seen.partitions().stream()
+                        .map(GroupOffsets.Position::partition)
+                        .filter(partition -> partition.topic().equals(topic))
+                        .map(partition -> group.offsets().onSent(Kind.DELETION, partition.groupId(), 0, 0))
+                        .toList(),
+                (api, answer) -> api.deleteOffsets(group.name(), List.of(topic), generation, answer),
+                hadSome -> clients.sightings().met(RareState.CONSUMER_OFFSETS_DELETED));
     }
 
     /** Chooses an offset that skips no unread record, so that any skipped record is the coordinator's fault. */

@@ -9,7 +9,7 @@ import java.util.Optional;
  * later time, or never.
  *
  * @param number   unique in its consumer group, and rising with the time of sending
- * @param groupId  of the partition; 0 for a deletion, which changes all partitions
+ * @param groupId  of the partition; 0 for the deletion of the group, which changes all partitions
  * @param token    of the committing member; otherwise 0
  * @param byZombie whether the partition had a later owner when the request was sent
  */
@@ -31,7 +31,7 @@ record OffsetChange(int number, Kind kind, long groupId, long offset, long token
     }
 
     boolean affects(long partition) {
-        return kind == Kind.DELETION || groupId == partition;
+        return groupId == 0 || groupId == partition;
     }
 
     /** Whether a fetch returns this value after the change. */

@@ -50,6 +50,9 @@ final class SimulatedMember {
     private long heartbeatNanos;
     private long frozenUntilNanos;
     private long blockedUntilNanos;
+    /** Whether an heir waits, and this member only finishes its work. */
+    private boolean handingOver;
+
     private boolean ended;
 
     SimulatedMember(Hello hello, SimulatedGroup group, Clients clients, Prng prng) {
@@ -136,7 +139,9 @@ final class SimulatedMember {
                             hello.instanceId(),
                             hello.sessionMillis(),
                             hello.releaseMillis(),
-                            hello.client()),
+                            hello.client(),
+                            List.of(),
+                            handingOver),
                     update -> onUpdate(opened, update),
                     this::onRefused);
         } else if (stream.overdueNanos() > LEASE_NANOS_PER_MILLI * hello.sessionMillis()) {
@@ -173,6 +178,10 @@ final class SimulatedMember {
     private void onAssignment(Assignment assignment) {
         generation = assignment.generation();
         held.values().forEach(partition -> partition.setRevoked(true));
+        if (handingOver) {
+            clients.sightings().met(RareState.CONSUMER_HANDED_OVER);
+            return;
+        }
         for (Assigned assigned : assignment.partitions()) {
             OwnedPartition known = held.get(assigned.partition().groupId());
             if (known != null && known.token() == assigned.generation()) {
@@ -209,10 +218,22 @@ final class SimulatedMember {
                 }
                 onExpelled(RareState.CONSUMER_WAS_REMOVED);
             }
-            case MEMBER_FENCED -> onExpelled(RareState.CONSUMER_FENCED_BY_HEIR);
+            case MEMBER_FENCED -> onFenced();
             case UNKNOWN_TOPIC -> leave();
             default -> disconnect();
         }
+    }
+
+    /** The member may keep its partitions for longer than a session, if it tells the coordinator. */
+    private void onFenced() {
+        if (handingOver || held.isEmpty() || prng.nextInt(2) == 0) {
+            onExpelled(RareState.CONSUMER_FENCED_BY_HEIR);
+            return;
+        }
+        handingOver = true;
+        held.values().forEach(partition -> partition.setRevoked(true));
+        block(prng.nextInt(2 * hello.sessionMillis()));
+        disconnect();
     }
 
     /** A member that crashes now keeps its lease, as if it had not heard the news. The next owner must wait for it. */
@@ -226,6 +247,10 @@ final class SimulatedMember {
     }
 
     private void work() {
+        if (handingOver) {
+            leave();
+            return;
+        }
         for (OwnedPartition partition : List.copyOf(held.values())) {
             if (partition.isRevoked() && (partition.isCommitted() || isGone(partition) || prng.nextInt(4) == 0)) {
                 giveUp(partition);
