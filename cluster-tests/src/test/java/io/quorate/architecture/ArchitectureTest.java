@@ -36,10 +36,11 @@ class ArchitectureTest {
 
     /** The floors of a node, from the bottom. Each is one folder, and uses only those before it. */
     private static final List<String> FLOORS = List.of(
+            "io.quorate.node.text..",
+            "io.quorate.node.feature..",
             "io.quorate.node.api..",
             "io.quorate.node.seam..",
             "io.quorate.node.time..",
-            "io.quorate.node.feature..",
             "io.quorate.node.replication..",
             "io.quorate.node.cluster..",
             "io.quorate.node",

@@ -8,7 +8,7 @@ import io.quorate.client.security.Resource;
 import io.quorate.client.security.Rule;
 import io.quorate.client.security.SecurityAdmin.TokenInfo;
 import io.quorate.client.security.SecurityAdmin.UserInfo;
-import io.quorate.node.config.ByteSize;
+import io.quorate.node.text.ByteSize;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

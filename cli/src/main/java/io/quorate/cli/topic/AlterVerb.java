@@ -7,7 +7,7 @@ import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateClient;
-import io.quorate.node.config.ByteSize;
+import io.quorate.node.text.ByteSize;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

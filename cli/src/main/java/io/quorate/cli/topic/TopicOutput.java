@@ -9,7 +9,7 @@ import io.quorate.cli.output.TableOutput;
 import io.quorate.cli.output.Terminal;
 import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.Admin.TopicInfo;
-import io.quorate.node.config.ByteSize;
+import io.quorate.node.text.ByteSize;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

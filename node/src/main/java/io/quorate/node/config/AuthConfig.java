@@ -3,6 +3,7 @@ package io.quorate.node.config;
 
 import io.quorate.node.cluster.security.AccessLimits;
 import io.quorate.node.door.login.TrustedProxies;
+import io.quorate.node.text.TimeSpan;
 import java.time.Duration;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -2,6 +2,8 @@
 package io.quorate.node.config;
 
 import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.text.ByteSize;
+import io.quorate.node.text.TimeSpan;
 import io.quorate.raft.log.NodeId;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.config;
+package io.quorate.node.text;
 
 import java.math.BigDecimal;
 import java.math.RoundingMode;

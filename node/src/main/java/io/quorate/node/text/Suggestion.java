@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.config;
+package io.quorate.node.text;
 
 import java.util.Collection;
 
 /** Suggests the correct name for a mistyped one. */
-final class Suggestion {
+public final class Suggestion {
     private Suggestion() {}
 
     /** Returns {@code ; did you mean "x"?} if a candidate is similar enough; otherwise an empty string. */
-    static String of(String name, Collection<String> candidates) {
+    public static String of(String name, Collection<String> candidates) {
         String best = "";
         int bestDistance = Integer.MAX_VALUE;
         for (String candidate : candidates) {
