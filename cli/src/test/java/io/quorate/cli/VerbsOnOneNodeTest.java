@@ -65,6 +65,24 @@ class VerbsOnOneNodeTest {
     }
 
     @Test
+    @DisplayName("set, list and reset topic settings by name, and refuse a mistyped one")
+    void topicSettings() {
+        cli().run("topic", "create", "set", "--set", "retention.ms=1m", "--set", "retention.bytes=1KiB");
+        Ran reset = cli().run("topic", "alter", "set", "--set", "retention.bytes=", "--max-batch-bytes", "2KiB");
+        Ran mistyped = cli().run("topic", "alter", "set", "--set", "retension.ms=1h");
+
+        assertEquals(0, reset.exitCode(), reset.err());
+        assertEquals(2, mistyped.exitCode());
+        assertTrue(mistyped.err().contains("did you mean \"retention.ms\"?"), mistyped.err());
+        String listed = cli().run("topic", "describe", "set", "--settings").out();
+        for (String line : List.of(
+                "max.batch.bytes\t2048\ttopic\n", "retention.bytes\t0\tdefault\n", "retention.ms\t60000\ttopic\n")) {
+            assertTrue(listed.contains(line), listed);
+        }
+        assertTrue(cli().onTerminal().run("topic", "describe", "set").out().contains("retention.bytes"));
+    }
+
+    @Test
     @DisplayName("append lines, and read the same bytes back")
     void appendAndRead() throws IOException {
         cli().run("topic", "create", "t2");

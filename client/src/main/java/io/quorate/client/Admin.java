@@ -4,6 +4,7 @@ package io.quorate.client;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -134,6 +135,9 @@ public interface Admin {
     /**
      * @param retention      age after which records may be deleted; zero: no limit
      * @param retentionBytes how much of each partition's log is kept at least; 0: no limit
+     * @param settings       the settings that the topic has set, by name; sizes are in bytes, times in milliseconds
+     * @param defaultSettings all other settings; empty in a list of topics. Both are empty if the node's release has no
+     *     settings by name
      */
     record TopicInfo(
             String name,
@@ -141,7 +145,20 @@ public interface Admin {
             int maxBatchBytes,
             Duration retention,
             long retentionBytes,
-            List<PartitionInfo> partitions) {}
+            List<PartitionInfo> partitions,
+            Map<String, String> settings,
+            Map<String, String> defaultSettings) {
+        /** A topic without settings by name. */
+        public TopicInfo(
+                String name,
+                int replicationFactor,
+                int maxBatchBytes,
+                Duration retention,
+                long retentionBytes,
+                List<PartitionInfo> partitions) {
+            this(name, replicationFactor, maxBatchBytes, retention, retentionBytes, partitions, Map.of(), Map.of());
+        }
+    }
 
     /**
      * @param replicas nodes that hold a replica, or will; the first one is preferred as leader

@@ -294,6 +294,25 @@ class AdminTest {
     }
 
     @Test
+    @DisplayName("fails if an older node would skip settings by name, or has skipped them")
+    void settingsSkipped() {
+        TopicOptions options = TopicOptions.NONE.withSetting("retention.ms", "7d");
+
+        QuorateException change =
+                assertThrows(QuorateException.class, () -> client.admin().alterTopic(FakeCluster.TOPIC, 0, options));
+        synchronized (cluster) {
+            cluster.topicExists = false;
+        }
+        QuorateException creation =
+                assertThrows(QuorateException.class, () -> client.admin().createTopic("new", 1, 1, options));
+
+        assertEquals("FEATURE_NOT_ENABLED", change.reason());
+        assertEquals(QuorateException.Outcome.NOT_APPLIED, change.outcome());
+        assertTrue(
+                creation.getMessage().contains("retention.ms: the topic exists without them"), creation.getMessage());
+    }
+
+    @Test
     @DisplayName("never alters a topic that was created again while the request was repeated")
     void alteredAgain() throws Exception {
         refuseOnAll("NO_QUORUM", "nodes 2, 3 do not answer", 10_000);

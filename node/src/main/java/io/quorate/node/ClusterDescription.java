@@ -2,6 +2,7 @@
 package io.quorate.node;
 
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.admission.Absence;
 import io.quorate.node.cluster.events.FollowerLag;
@@ -175,26 +176,24 @@ final class ClusterDescription {
                     values(partition.joining())));
         }
         return new ClusterView.TopicView(
-                topic.name(),
-                topic.replicationFactor(),
-                new TopicSettings(
-                        maxBatchBytes(settings, topic),
-                        topic.settings().retentionMillis(),
-                        topic.settings().retentionBytes()),
-                partitions);
+                topic.name(), topic.replicationFactor(), settingsInEffect(settings, topic), partitions);
     }
 
     private static List<Integer> values(List<NodeId> nodes) {
         return nodes.stream().map(NodeId::value).toList();
     }
 
+    static TopicSettings settingsInEffect(NodeSettings settings, TopicState topic) {
+        return topic.settings().resolve(TopicSetting.MAX_BATCH_BYTES, maxBatchBytes(settings, topic));
+    }
+
     /** Returns the size of the largest batch that the topic accepts, in bytes. */
-    static int maxBatchBytes(NodeSettings settings, TopicState topic) {
+    private static long maxBatchBytes(NodeSettings settings, TopicState topic) {
         if (topic.name().equals(AuditEvent.TOPIC)) {
             // A low limit for clients must not silence the audit log.
             return AuditQueue.MAX_BATCH_BYTES;
         }
-        int ofTopic = topic.settings().maxBatchBytes();
+        long ofTopic = topic.settings().get(TopicSetting.MAX_BATCH_BYTES);
         return ofTopic == 0 ? settings.maxBatchBytes() : Math.min(ofTopic, settings.maxTopicBatchBytes());
     }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.admission.PeerGuard;
 import io.quorate.node.cluster.metadata.Gossip;
 import io.quorate.node.cluster.metadata.Leaders;
@@ -9,7 +10,6 @@ import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.hosting.LocalReplicas;
-import io.quorate.node.replication.partition.Retention;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.NodeId;
 import java.util.LinkedHashMap;
@@ -111,10 +111,11 @@ final class RegistryFollower implements MetadataService.Listener {
         }
         List<TopicState.PartitionState> known =
                 before != null && before.settings().equals(topic.settings()) ? before.partitions() : List.of();
+        TopicSettings inEffect = ClusterDescription.settingsInEffect(settings, topic);
         for (int number = 0; number < topic.partitions().size(); number++) {
             TopicState.PartitionState partition = topic.partitions().get(number);
             if (number >= known.size() || !partition.equals(known.get(number))) {
-                wantOrLeave(topic, number, partition);
+                wantOrLeave(topic, number, partition, inEffect);
             }
         }
     }
@@ -128,7 +129,8 @@ final class RegistryFollower implements MetadataService.Listener {
         }
     }
 
-    private void wantOrLeave(TopicState topic, int number, TopicState.PartitionState partition) {
+    private void wantOrLeave(
+            TopicState topic, int number, TopicState.PartitionState partition, TopicSettings inEffect) {
         Optional<NodeId> member = partition.memberOn(settings.nodeId());
         if (member.isEmpty()) {
             replicas.leave(partition.groupId(), partition.placement());
@@ -144,9 +146,7 @@ final class RegistryFollower implements MetadataService.Listener {
                 shared(partition.target(), partition.placement()),
                 partition.placement(),
                 partition.replicas().get(0),
-                ClusterDescription.maxBatchBytes(settings, topic),
-                new Retention(
-                        topic.settings().retentionMillis(), topic.settings().retentionBytes())));
+                inEffect));
     }
 
     /** Groups with the same members share one object. That saves memory, and keeps it in the processor's caches. */

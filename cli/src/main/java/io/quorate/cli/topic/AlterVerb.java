@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "alter", header = "Give a topic more partitions, more or fewer replicas, or other limits.")
+@Command(name = "alter", header = "Give a topic more partitions, more or fewer replicas, or other settings.")
 final class AlterVerb extends ClientVerb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value
     @Parameters(paramLabel = "TOPIC")
@@ -34,7 +34,7 @@ final class AlterVerb extends ClientVerb {
     private @Nullable Integer replicas;
 
     @Mixin
-    private RetentionOptions settings = new RetentionOptions();
+    private SettingOptions settings = new SettingOptions();
 
     @Mixin
     private TopicOutput output = new TopicOutput();
@@ -48,7 +48,7 @@ final class AlterVerb extends ClientVerb {
         if (partitions == 0 && replicas == null && !settings.areGiven()) {
             throw CliException.usage(
                     "nothing to alter",
-                    "name --partitions, --replicas, --max-batch-bytes, --retention or --retention-bytes");
+                    "name --partitions, --replicas, --max-batch-bytes, --retention, --retention-bytes or --set");
         }
         if (replicas != null && replicas < 1) {
             throw CliException.usage("--replicas " + replicas + " would keep no copy", "name an odd number, such as 3");

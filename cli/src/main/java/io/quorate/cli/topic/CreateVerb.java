@@ -37,7 +37,7 @@ final class CreateVerb extends ClientVerb {
     private boolean ifMissing;
 
     @Mixin
-    private RetentionOptions settings = new RetentionOptions();
+    private SettingOptions settings = new SettingOptions();
 
     @Mixin
     private TopicOutput output = new TopicOutput();

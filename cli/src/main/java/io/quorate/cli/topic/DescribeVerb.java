@@ -4,16 +4,23 @@ package io.quorate.cli.topic;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "describe", header = "Show a topic's partitions: leaders, generations and replicas.")
+@Command(name = "describe", header = "Show a topic's partitions, with leaders and replicas, and its settings.")
 final class DescribeVerb extends ClientVerb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value
     @Parameters(paramLabel = "TOPIC")
     private String name;
+
+    @Option(
+            names = "--settings",
+            description = "Show only the settings. Without it, the format plain has only the partitions.")
+    private boolean onlySettings;
 
     @Mixin
     private TopicOutput output = new TopicOutput();
@@ -25,7 +32,12 @@ final class DescribeVerb extends ClientVerb {
     @Override
     public Integer call() {
         try (QuorateClient client = connect()) {
-            output.printTopic(terminal(), client.admin().describeTopic(name));
+            TopicInfo topic = client.admin().describeTopic(name);
+            if (onlySettings) {
+                output.printSettings(terminal(), topic);
+            } else {
+                output.printTopic(terminal(), topic);
+            }
         }
         return ExitCode.OK;
     }

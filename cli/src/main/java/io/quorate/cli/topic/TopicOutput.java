@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Mixin;
 
@@ -62,7 +63,30 @@ final class TopicOutput {
                                     : " (from " + partition.leaving() + " to " + partition.joining() + ")"));
         }
         chosen.print(terminal, table);
+        // Scripts take each line of the plain format for a partition.
+        if (chosen == OutputFormat.TABLE && !allSettings(topic).isEmpty()) {
+            terminal.println("");
+            printSettings(terminal, topic);
+        }
         resizing(topic).ifPresent(terminal::error);
+    }
+
+    void printSettings(Terminal terminal, TopicInfo topic) {
+        if (allSettings(topic).isEmpty()) {
+            terminal.error("the node's release has no settings by name; quorate topic list shows the limits");
+        }
+        Table table = new Table("SETTING", ">VALUE", "SOURCE");
+        allSettings(topic)
+                .forEach((name, value) ->
+                        table.row(name, value, topic.settings().containsKey(name) ? "topic" : "default"));
+        format.print(
+                terminal, table, Json.object("settings", topic.settings(), "defaultSettings", topic.defaultSettings()));
+    }
+
+    private static Map<String, String> allSettings(TopicInfo topic) {
+        Map<String, String> all = new TreeMap<>(topic.defaultSettings());
+        all.putAll(topic.settings());
+        return all;
     }
 
     /** Says how many partitions have yet to begin the change to the topic's number of replicas. */
@@ -120,12 +144,22 @@ final class TopicOutput {
                     "joining", partition.joining()));
         }
         return Json.object(
-                "name", topic.name(),
-                "replicationFactor", topic.replicationFactor(),
-                "maxBatchBytes", topic.maxBatchBytes(),
-                "retentionMs", topic.retention().toMillis(),
-                "retentionBytes", topic.retentionBytes(),
-                "partitions", partitions);
+                "name",
+                topic.name(),
+                "replicationFactor",
+                topic.replicationFactor(),
+                "maxBatchBytes",
+                topic.maxBatchBytes(),
+                "retentionMs",
+                topic.retention().toMillis(),
+                "retentionBytes",
+                topic.retentionBytes(),
+                "partitions",
+                partitions,
+                "settings",
+                topic.settings(),
+                "defaultSettings",
+                topic.defaultSettings());
     }
 
     private OutputFormat format(Terminal terminal) {

@@ -1,32 +1,140 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.api;
 
-import java.util.OptionalInt;
-import java.util.OptionalLong;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.text.Suggestion;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
- * The settings of a topic that can be changed.
+ * The values that a topic has for the rows of {@link TopicSetting}. They are kept as text by name, so the registry
+ * applies and stores them without the table.
  *
- * @param maxBatchBytes the largest batch that the topic accepts; 0 means the cluster's limit
- * @param retentionMillis the age at which records may be deleted; 0 means no limit
- * @param retentionBytes the size that each partition keeps at least when it is trimmed by size; 0 means no limit
+ * @param given the values that were set
+ * @param resolved the values that a node has worked out from its configuration. They win, and are never stored
  */
-public record TopicSettings(int maxBatchBytes, long retentionMillis, long retentionBytes) {
-    public static final TopicSettings DEFAULT = new TopicSettings(0, 0, 0);
+public record TopicSettings(Map<String, String> given, Map<String, String> resolved) {
+    public static final TopicSettings DEFAULT = new TopicSettings(Map.of(), Map.of());
 
-    /** New values for the settings. An empty value leaves its setting unchanged. */
-    public record Change(OptionalInt maxBatchBytes, OptionalLong retentionMillis, OptionalLong retentionBytes) {
-        public static final Change NONE = new Change(OptionalInt.empty(), OptionalLong.empty(), OptionalLong.empty());
+    public TopicSettings {
+        given = sorted(given);
+        resolved = sorted(resolved);
+    }
 
-        public static Change ofMaxBatchBytes(int bytes) {
-            return new Change(OptionalInt.of(bytes), OptionalLong.empty(), OptionalLong.empty());
+    public <T> T get(TopicSetting<T> setting) {
+        String text = resolved.getOrDefault(setting.name(), given.get(setting.name()));
+        return text == null ? setting.orElse() : setting.type().read().apply(text);
+    }
+
+    public <T> TopicSettings with(TopicSetting<T> setting, T value) {
+        return Change.NONE.with(setting, value).applyTo(this);
+    }
+
+    /** Puts another value into effect. Whether the topic has set one stays visible. */
+    public <T> TopicSettings resolve(TopicSetting<T> setting, T value) {
+        return new TopicSettings(given, plus(resolved, setting.name(), value.toString()));
+    }
+
+    /** Returns the change that gives a new topic these settings. */
+    public Change asChange() {
+        return new Change(given);
+    }
+
+    private static Map<String, String> sorted(Map<String, String> values) {
+        return values.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(values));
+    }
+
+    private static Map<String, String> plus(Map<String, String> values, String name, String value) {
+        SortedMap<String, String> all = new TreeMap<>(values);
+        all.put(name, value);
+        return all;
+    }
+
+    /** New values by name. An empty value restores the default, and a setting that is not named stays as it is. */
+    public record Change(Map<String, String> values) {
+        public static final Change NONE = new Change(Map.of());
+
+        /** Bounds the work of parsing, the size of the registry and the length of a refusal. */
+        private static final int MAX_CHARS = 128;
+
+        public Change {
+            values = sorted(values);
+        }
+
+        public <T> Change with(TopicSetting<T> setting, T value) {
+            return new Change(plus(values, setting.name(), value.toString()));
+        }
+
+        /** Adds the settings that a user has written, or refuses the first that is unknown, invalid or given twice. */
+        public Result<Change> with(Map<String, String> texts) {
+            SortedMap<String, String> all = new TreeMap<>(values);
+            for (Map.Entry<String, String> entry : texts.entrySet()) {
+                String name = entry.getKey();
+                String text = entry.getValue();
+                try {
+                    if (all.put(name, parse(name, text)) != null) {
+                        throw new IllegalArgumentException(
+                                "is also given by a field or flag of its own; give only one");
+                    }
+                } catch (IllegalArgumentException invalid) {
+                    return new Result.Refused<>(Refusal.of(
+                                    Reason.INVALID_ARGUMENT,
+                                    "setting \"" + shortened(name) + "\" = \"" + shortened(text) + "\" "
+                                            + invalid.getMessage())
+                            .with("field", "settings"));
+                }
+            }
+            return new Result.Ok<>(new Change(all));
+        }
+
+        private static String parse(String name, String text) {
+            TopicSetting<?> setting = TopicSetting.named(name)
+                    .orElseThrow(() -> new IllegalArgumentException("is unknown: a topic has "
+                            + String.join(", ", TopicSetting.all().keySet())
+                            + Suggestion.of(name, TopicSetting.all().keySet())));
+            try {
+                if (text.length() > MAX_CHARS) {
+                    throw new IllegalArgumentException("has more than " + MAX_CHARS + " characters");
+                }
+                return text.isEmpty()
+                        ? ""
+                        : String.valueOf(setting.type().parse().apply(text));
+            } catch (IllegalArgumentException invalid) {
+                throw new IllegalArgumentException(
+                        invalid.getMessage() + "; it takes " + setting.type().limits(), invalid);
+            }
+        }
+
+        private static String shortened(String text) {
+            return text.codePointCount(0, text.length()) <= MAX_CHARS
+                    ? text
+                    : text.substring(0, text.offsetByCodePoints(0, MAX_CHARS)) + "…";
+        }
+
+        /** Returns the new value; empty if the setting stays as it is. */
+        public <T> Optional<T> get(TopicSetting<T> setting) {
+            return Optional.ofNullable(values.get(setting.name()))
+                    .map(text -> text.isEmpty()
+                            ? setting.orElse()
+                            : setting.type().read().apply(text));
         }
 
         public TopicSettings applyTo(TopicSettings settings) {
-            return new TopicSettings(
-                    maxBatchBytes.orElse(settings.maxBatchBytes),
-                    retentionMillis.orElse(settings.retentionMillis),
-                    retentionBytes.orElse(settings.retentionBytes));
+            SortedMap<String, String> all = new TreeMap<>(settings.given);
+            values.forEach((name, text) -> {
+                // The fields in which the first settings are stored cannot tell 0 from none.
+                if (text.isEmpty()
+                        || text.equals("0") && TopicSetting.featureOf(name) == Feature.FIRST_TOPIC_SETTINGS) {
+                    all.remove(name);
+                } else {
+                    all.put(name, text);
+                }
+            });
+            return new TopicSettings(all, Map.of());
         }
     }
 }

@@ -10,6 +10,9 @@ import java.util.Arrays;
  * <p>All new features of a release have the same level: one more than the highest level of the previous release.
  */
 public enum Feature {
+    /** The three topic settings that have fields of their own. Every release knows them. */
+    FIRST_TOPIC_SETTINGS(0),
+
     /** The registry keeps the feature level of the cluster. */
     LEVEL_IN_REGISTRY(1),
     /** The registry takes more than 4,000 partitions. */
@@ -43,6 +46,9 @@ public enum Feature {
      * on, a node warns of a connection without them.
      */
     WIRE_CHECKSUMS(2),
+
+    /** The registry stores further topic settings by name. A setting of a later release names a later feature. */
+    TOPIC_SETTINGS(2),
 
     /** The number of a topic's replicas can change. */
     REPLICA_COUNT(2);

@@ -47,6 +47,17 @@ class FeatureLevelTest {
                 status.peerAddress());
     }
 
+    /** Starts a cluster that stays at level 0. */
+    static VirtualCluster ofTheFirstRelease(int nodes) {
+        VirtualCluster cluster = new VirtualCluster(nodes);
+        cluster.network()
+                .speak((from, to, message) ->
+                        message instanceof PeerMessage.Status status ? asTheFirstRelease(status) : message);
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+        return cluster;
+    }
+
     private static VirtualCluster start(VirtualCluster cluster) {
         cluster.all().forEach(VirtualNode::start);
         cluster.awaitReady();

@@ -228,13 +228,7 @@ class ReplicaCountTest {
     @Test
     @DisplayName("cannot change while a node runs an older release, which would not apply the change")
     void olderRelease() {
-        VirtualCluster cluster = new VirtualCluster(3);
-        cluster.network()
-                .speak((from, to, message) -> message instanceof PeerMessage.Status status
-                        ? FeatureLevelTest.asTheFirstRelease(status)
-                        : message);
-        cluster.all().forEach(VirtualNode::start);
-        cluster.awaitReady();
+        VirtualCluster cluster = FeatureLevelTest.ofTheFirstRelease(3);
         cluster.topic("t");
 
         Refusal refusal = setReplicas(cluster, 1).refusal();

@@ -29,6 +29,7 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.NodeId;
@@ -36,7 +37,6 @@ import io.quorate.raft.log.Payload;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -289,11 +289,11 @@ class SnapshotTest {
                     .contains(".snapshot"));
         }
         for (int change = 0; segments(cluster.metadataLeader(), 0) < 2; change++) {
-            cluster.alter("orders", TopicSettings.Change.ofMaxBatchBytes(10_000 + change), 0)
+            cluster.alter("orders", TopicSettings.Change.NONE.with(TopicSetting.MAX_BATCH_BYTES, 10_000L + change), 0)
                     .value();
         }
         for (int change = 0; change < 10; change++) {
-            cluster.alter("orders", TopicSettings.Change.ofMaxBatchBytes(90_000 + change), 0)
+            cluster.alter("orders", TopicSettings.Change.NONE.with(TopicSetting.MAX_BATCH_BYTES, 90_000L + change), 0)
                     .value();
         }
         VirtualNode node = cluster.node(3);
@@ -377,11 +377,7 @@ class SnapshotTest {
         String longName = "long-" + "n".repeat(190);
         cluster.create(longName, 1, 1, 0).value();
         for (int change = 0; change < 4_000; change++) {
-            cluster.alter(
-                            longName,
-                            new TopicSettings.Change(
-                                    OptionalInt.empty(), OptionalLong.of(1_000_000 + change), OptionalLong.empty()),
-                            0)
+            cluster.alter(longName, TopicSettings.Change.NONE.with(TopicSetting.RETENTION_MS, 1_000_000L + change), 0)
                     .value();
         }
         cluster.delete(longName).value();

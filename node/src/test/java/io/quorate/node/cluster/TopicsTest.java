@@ -14,6 +14,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.message.ReadIndexRequest;
@@ -39,7 +40,7 @@ class TopicsTest {
 
         assertEquals(1, topic.partitions().size());
         assertEquals(3, topic.replicationFactor());
-        assertEquals(VirtualCluster.MAX_BATCH_BYTES, topic.settings().maxBatchBytes());
+        assertEquals(VirtualCluster.MAX_BATCH_BYTES, topic.settings().get(TopicSetting.MAX_BATCH_BYTES));
         assertEquals(3, topic.partitions().get(0).replicas().size());
     }
 
@@ -244,10 +245,10 @@ class TopicsTest {
 
         assertEquals(
                 1_000,
-                cluster.alter("orders", TopicSettings.Change.ofMaxBatchBytes(1_000), 0)
+                cluster.alter("orders", TopicSettings.Change.NONE.with(TopicSetting.MAX_BATCH_BYTES, 1_000L), 0)
                         .value()
                         .settings()
-                        .maxBatchBytes());
+                        .get(TopicSetting.MAX_BATCH_BYTES));
         cluster.await(
                 "the leader knows the new limit",
                 () -> cluster.leader(orders)
@@ -256,7 +257,7 @@ class TopicsTest {
                                 .topics()
                                 .get(0)
                                 .settings()
-                                .maxBatchBytes()
+                                .get(TopicSetting.MAX_BATCH_BYTES)
                         == 1_000);
 
         Refusal refusal = cluster.append(orders, plain("x".repeat(2_000))).refusal;
@@ -318,5 +319,23 @@ class TopicsTest {
                 cluster.node(1).api().view().nodes().stream()
                         .map(ClusterView.NodeView::clientAddress)
                         .toList());
+    }
+
+    @Test
+    @DisplayName("take the first three settings while a node runs an older release, and refuse any other by name")
+    void settingsBesideAnOlderRelease() {
+        VirtualCluster mixed = FeatureLevelTest.ofTheFirstRelease(3);
+        mixed.topic("t");
+
+        mixed.alter("t", TopicSettings.Change.NONE.with(TopicSetting.RETENTION_MS, 5_000L), 0)
+                .value();
+        TopicSettings.Change later = new TopicSettings.Change(Map.of("later", "1"));
+        VirtualCluster.Answer<ClusterView.TopicView> created = new VirtualCluster.Answer<>();
+        mixed.metadataLeader().api().createTopic("u", 1, 1, later.applyTo(TopicSettings.DEFAULT), created::take);
+
+        for (Refusal refusal : List.of(mixed.alter("t", later, 0).refusal(), created.refusal())) {
+            assertEquals(Refusal.Reason.FEATURE_NOT_ENABLED, refusal.reason());
+            assertTrue(refusal.message().contains("\"later\" need feature level 2"), refusal.message());
+        }
     }
 }

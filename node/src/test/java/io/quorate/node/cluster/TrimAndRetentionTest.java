@@ -14,9 +14,9 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import java.nio.file.Path;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -167,10 +167,7 @@ class TrimAndRetentionTest {
     @Test
     @DisplayName("retention by size deletes whole segments as long as enough bytes remain")
     void retentionBySize() {
-        cluster.alter(
-                        "orders",
-                        new TopicSettings.Change(OptionalInt.empty(), OptionalLong.empty(), OptionalLong.of(600_000)),
-                        0)
+        cluster.alter("orders", TopicSettings.Change.NONE.with(TopicSetting.RETENTION_BYTES, 600_000L), 0)
                 .value();
         append(BATCHES);
         cluster.run(3_000);
@@ -187,10 +184,7 @@ class TrimAndRetentionTest {
     @DisplayName("retention by age deletes a segment when its newest record is too old")
     void retentionByAge() {
         append(BATCHES);
-        cluster.alter(
-                        "orders",
-                        new TopicSettings.Change(OptionalInt.empty(), OptionalLong.of(60_000), OptionalLong.empty()),
-                        0)
+        cluster.alter("orders", TopicSettings.Change.NONE.with(TopicSetting.RETENTION_MS, 60_000L), 0)
                 .value();
         cluster.run(5_000);
         assertEquals(0, marks(cluster.leader(orders), orders).lowWatermark(), "nothing is old enough");
@@ -212,10 +206,7 @@ class TrimAndRetentionTest {
     @Test
     @DisplayName("retention by age also removes each old record of a partition with little traffic")
     void quietPartition() {
-        cluster.alter(
-                        "orders",
-                        new TopicSettings.Change(OptionalInt.empty(), OptionalLong.of(1_000), OptionalLong.empty()),
-                        0)
+        cluster.alter("orders", TopicSettings.Change.NONE.with(TopicSetting.RETENTION_MS, 1_000L), 0)
                 .value();
         for (int time = 1; time <= 4; time++) {
             append(1);

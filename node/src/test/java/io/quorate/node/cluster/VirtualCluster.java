@@ -23,6 +23,7 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.disk.DiskLimits;
 import io.quorate.node.replication.repair.ScrubSettings;
@@ -311,7 +312,11 @@ final class VirtualCluster {
         Answer<ClusterView.TopicView> answer = new Answer<>();
         leader.api()
                 .createTopic(
-                        topic, partitions, replicationFactor, new TopicSettings(maxBatchBytes, 0, 0), answer::take);
+                        topic,
+                        partitions,
+                        replicationFactor,
+                        TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, (long) maxBatchBytes),
+                        answer::take);
         await("an answer to the creation of " + topic, answer::isThere);
         return answer;
     }

@@ -12,12 +12,12 @@ import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.NodeEvent;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,10 +36,7 @@ class WrongClocksTest {
     private final TopicPartition orders = cluster.topic("orders");
 
     WrongClocksTest() {
-        cluster.alter(
-                        "orders",
-                        new TopicSettings.Change(OptionalInt.empty(), OptionalLong.of(KEPT), OptionalLong.empty()),
-                        0)
+        cluster.alter("orders", TopicSettings.Change.NONE.with(TopicSetting.RETENTION_MS, KEPT), 0)
                 .value();
     }
 

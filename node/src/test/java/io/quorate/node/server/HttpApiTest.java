@@ -287,6 +287,27 @@ class HttpApiTest {
     }
 
     @Test
+    @DisplayName("takes topic settings by name as an object, and shows them beside their fields")
+    void settings() throws Exception {
+        http.post("/v1/topics", "{'topic':'set','settings':{'retention.ms':'1m','retention.bytes':4096}}");
+        assertEquals("60000", http.get("/v1/topics/set").at("topic.config.retentionMs"));
+
+        String changed = http.ask("PATCH", "/v1/topics/set", "{'settings':{'retention.ms':null}}")
+                .body();
+
+        assertTrue(changed.contains("\"settings\":{\"retention.bytes\":\"4096\"},\"defaultSettings\":{"), changed);
+        assertTrue(changed.contains("\"retention.ms\":\"0\""), changed);
+        for (String bad : List.of("[]", "{'retention.ms':[]}", "{'retention.ms':1,'retention.ms':2}", "{'x':true}")) {
+            assertEquals(
+                    "400 INVALID_ARGUMENT",
+                    http.ask("PATCH", "/v1/topics/set", "{'settings':" + bad + "}")
+                            .refusal(),
+                    bad);
+        }
+        http.ask("DELETE", "/v1/topics/set", "");
+    }
+
+    @Test
     @DisplayName("describes and changes topics and the cluster, and serves health and metrics")
     void administration() throws Exception {
         String partition = create("admin");

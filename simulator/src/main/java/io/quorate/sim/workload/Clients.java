@@ -4,6 +4,7 @@ package io.quorate.sim.workload;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.door.login.Credentials;
 import io.quorate.raft.Prng;
@@ -71,7 +72,9 @@ public final class Clients {
 
     /** The settings with which every topic is created. */
     public TopicSettings topicSettings() {
-        return new TopicSettings(0, retentionMillis, options.retentionBytes());
+        return TopicSettings.DEFAULT
+                .with(TopicSetting.RETENTION_MS, (long) retentionMillis)
+                .with(TopicSetting.RETENTION_BYTES, (long) options.retentionBytes());
     }
 
     /** Sets the credentials of all later requests. */

@@ -48,7 +48,9 @@ final class AdminAnswers {
                 topic.getConfig().getMaxBatchBytes(),
                 Duration.ofMillis(topic.getConfig().getRetentionMs()),
                 topic.getConfig().getRetentionBytes(),
-                topic.getPartitionsList().stream().map(AdminAnswers::partition).toList());
+                topic.getPartitionsList().stream().map(AdminAnswers::partition).toList(),
+                topic.getSettingsMap(),
+                topic.getDefaultSettingsMap());
     }
 
     static TailInfo tail(GetTailResponse response) {

@@ -72,12 +72,31 @@ public final class ClusterAdmin implements AsyncAdmin {
                 .setPartitions(partitions)
                 .setReplicationFactor(replicationFactor)
                 .setConfig(config(options))
+                .putAllSettings(options.settings())
                 .build();
         String what = "creation of topic '" + topic + "'";
         return MetadataRoute.change(cluster, what, TopicServiceGrpc.getCreateTopicMethod(), request)
                 .thenApply(response -> noted(response.getTopic()))
                 .exceptionallyCompose(
-                        error -> mayBeOurs(error, Kind.TOPIC_EXISTS) ? existing(request, error) : failedFuture(error));
+                        error -> mayBeOurs(error, Kind.TOPIC_EXISTS) ? existing(request, error) : failedFuture(error))
+                .thenApply(created ->
+                        requireNames(created, options, what, "the topic exists without them", Outcome.UNKNOWN));
+    }
+
+    /** An older node skips the settings by name, and reports success. Its answer has none. */
+    private static TopicInfo requireNames(
+            TopicInfo answer, TopicOptions options, String what, String result, Outcome outcome) {
+        if (!options.settings().isEmpty()
+                && answer.settings().isEmpty()
+                && answer.defaultSettings().isEmpty()) {
+            throw Failure.refusal(
+                            "FEATURE_NOT_ENABLED",
+                            "the node's release takes no settings by name, such as "
+                                    + String.join(", ", options.settings().keySet()) + ": " + result
+                                    + "; upgrade all nodes")
+                    .toException(what, outcome);
+        }
+        return answer;
     }
 
     /** The topic that exists, if it is as the request wants it. Otherwise the refusal stands. */
@@ -130,9 +149,8 @@ public final class ClusterAdmin implements AsyncAdmin {
     }
 
     /** A change may have to be sent again. By then, there may be another topic of this name: the id protects it. */
-    private CompletableFuture<Long> groupId(String topic, String what) {
-        return describe(topic, what)
-                .thenApply(found -> found.partitions().get(0).groupId());
+    private static long groupId(TopicInfo topic) {
+        return topic.partitions().get(0).groupId();
     }
 
     @Override
@@ -150,8 +168,11 @@ public final class ClusterAdmin implements AsyncAdmin {
                 .setTopic(topic)
                 .setPartitions(partitions)
                 .setReplicationFactor(replicationFactor)
-                .setConfig(config(options));
-        return groupId(topic, what)
+                .setConfig(config(options))
+                .putAllSettings(options.settings());
+        return describe(topic, what)
+                .thenApply(found ->
+                        groupId(requireNames(found, options, what, "nothing was changed", Outcome.NOT_APPLIED)))
                 .thenCompose(id -> MetadataRoute.change(
                         cluster,
                         what,
@@ -168,7 +189,12 @@ public final class ClusterAdmin implements AsyncAdmin {
                                                 + "; upgrade all nodes")
                                 .toException(what, onlyReplicas ? Outcome.NOT_APPLIED : Outcome.UNKNOWN);
                     }
-                    return AdminAnswers.topic(response.getTopic());
+                    return requireNames(
+                            AdminAnswers.topic(response.getTopic()),
+                            options,
+                            what,
+                            "only the other changes were made",
+                            Outcome.UNKNOWN);
                 });
     }
 
@@ -187,7 +213,8 @@ public final class ClusterAdmin implements AsyncAdmin {
     public CompletableFuture<Void> deleteTopic(String topic) {
         String what = "deletion of topic '" + topic + "'";
         DeleteTopicRequest.Builder request = DeleteTopicRequest.newBuilder().setTopic(topic);
-        return groupId(topic, what)
+        return describe(topic, what)
+                .thenApply(ClusterAdmin::groupId)
                 .thenCompose(id -> MetadataRoute.change(
                         cluster,
                         what,

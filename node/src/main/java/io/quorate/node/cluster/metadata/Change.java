@@ -45,10 +45,7 @@ public sealed interface Change {
     /** Changes users, tokens, rules, quotas or the security mode. */
     record Access(AccessChange change) implements Change {}
 
-    /**
-     * @param settings a value of 0 means the cluster's default
-     * @param placements the nodes of each partition; the first is the preferred leader
-     */
+    /** @param placements the nodes of each partition; the first is the preferred leader */
     record CreateTopic(String topic, int replicationFactor, TopicSettings settings, List<List<NodeId>> placements)
             implements Change {
         public CreateTopic {

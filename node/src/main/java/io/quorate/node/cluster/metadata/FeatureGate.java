@@ -3,6 +3,8 @@ package io.quorate.node.cluster.metadata;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.feature.Feature;
 import java.util.Optional;
 
@@ -24,5 +26,13 @@ record FeatureGate(MetadataStateMachine registry, Peers peers) {
                 .filter(NodeRecord::isMember)
                 .allMatch(member -> peers.featureLevel(member.node()).orElse(0) >= feature.level());
         return Optional.of(soon ? refusal.retryAfter(RETRY_MILLIS) : refusal);
+    }
+
+    /** Refuses the first of these settings that some node would drop. */
+    Optional<Refusal> whyNotKnown(TopicSettings.Change settings) {
+        return settings.values().keySet().stream()
+                .flatMap(name ->
+                        whyNotOn(TopicSetting.featureOf(name), "topics with the setting \"" + name + "\"").stream())
+                .findFirst();
     }
 }

@@ -21,8 +21,6 @@ import io.quorate.raft.log.Payload;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
 
 /** Encodes and decodes the entries of the metadata group as {@code quorate.internal.v1.MetadataCommand}. */
 public final class MetadataCodec {
@@ -41,13 +39,12 @@ public final class MetadataCodec {
                     .setIncarnation(node.incarnation())
                     .setPeerAddress(node.peerAddress()));
         } else if (change instanceof Change.CreateTopic create) {
-            builder.setCreateTopic(CreateTopicCommand.newBuilder()
+            CreateTopicCommand.Builder creation = CreateTopicCommand.newBuilder()
                     .setTopic(create.topic())
                     .setReplicationFactor(create.replicationFactor())
-                    .setMaxBatchBytes(create.settings().maxBatchBytes())
-                    .setRetentionMs(create.settings().retentionMillis())
-                    .setRetentionBytes(create.settings().retentionBytes())
-                    .addAllPlacements(placements(create.placements())));
+                    .addAllPlacements(placements(create.placements()));
+            builder.setCreateTopic(creation.putAllSettings(
+                    SettingsCodec.write(create.settings().asChange(), creation)));
         } else if (change instanceof Change.DeleteTopic delete) {
             builder.setDeleteTopic(
                     DeleteTopicCommand.newBuilder().setTopic(delete.topic()).setGroupId(delete.groupId()));
@@ -58,10 +55,7 @@ public final class MetadataCodec {
                     .setPartitionsBefore(alter.partitionsBefore())
                     .addAllAdded(placements(alter.added()))
                     .setReplicationFactor(alter.replicationFactor());
-            alter.settings().maxBatchBytes().ifPresent(alteration::setMaxBatchBytes);
-            alter.settings().retentionMillis().ifPresent(alteration::setRetentionMs);
-            alter.settings().retentionBytes().ifPresent(alteration::setRetentionBytes);
-            builder.setAlterTopic(alteration);
+            builder.setAlterTopic(alteration.putAllSettings(SettingsCodec.write(alter.settings(), alteration)));
         } else if (change instanceof Change.Access access) {
             builder.setAccess(AccessCodec.encode(access.change()));
         }
@@ -155,10 +149,10 @@ public final class MetadataCodec {
                 new Change.CreateTopic(
                         command.getCreateTopic().getTopic(),
                         command.getCreateTopic().getReplicationFactor(),
-                        new TopicSettings(
-                                command.getCreateTopic().getMaxBatchBytes(),
-                                command.getCreateTopic().getRetentionMs(),
-                                command.getCreateTopic().getRetentionBytes()),
+                        SettingsCodec.read(
+                                        command.getCreateTopic(),
+                                        command.getCreateTopic().getSettingsMap())
+                                .applyTo(TopicSettings.DEFAULT),
                         nodes(command.getCreateTopic().getPlacementsList()));
             case DELETE_TOPIC ->
                 new Change.DeleteTopic(
@@ -168,7 +162,8 @@ public final class MetadataCodec {
                 new Change.AlterTopic(
                         command.getAlterTopic().getTopic(),
                         command.getAlterTopic().getGroupId(),
-                        settings(command.getAlterTopic()),
+                        SettingsCodec.read(
+                                command.getAlterTopic(), command.getAlterTopic().getSettingsMap()),
                         command.getAlterTopic().getPartitionsBefore(),
                         nodes(command.getAlterTopic().getAddedList()),
                         command.getAlterTopic().getReplicationFactor());
@@ -176,13 +171,6 @@ public final class MetadataCodec {
                 throw new IllegalArgumentException(
                         "metadata command of a kind that this release does not know; a newer one wrote it");
         };
-    }
-
-    private static TopicSettings.Change settings(AlterTopicCommand alter) {
-        return new TopicSettings.Change(
-                alter.hasMaxBatchBytes() ? OptionalInt.of(alter.getMaxBatchBytes()) : OptionalInt.empty(),
-                alter.hasRetentionMs() ? OptionalLong.of(alter.getRetentionMs()) : OptionalLong.empty(),
-                alter.hasRetentionBytes() ? OptionalLong.of(alter.getRetentionBytes()) : OptionalLong.empty());
     }
 
     private static List<io.quorate.internal.v1.Placement> placements(List<List<NodeId>> partitions) {

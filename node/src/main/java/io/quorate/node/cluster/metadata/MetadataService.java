@@ -7,6 +7,7 @@ import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.feature.Feature;
@@ -216,10 +217,11 @@ public final class MetadataService implements ReplicaListener {
     private void create(String topic, int partitions, int copies, TopicSettings settings, Consumer<Outcome> answer) {
         int nodes = reconciler.holders().size();
         int count = partitions != 0 ? partitions : 1;
-        Optional<Refusal> refusal = checkMaxBatchBytes(settings.maxBatchBytes())
+        Optional<Refusal> refusal = checkMaxBatchBytes(settings.asChange())
                 .or(() -> checkAtLeastOne(count))
                 .or(this::whyNotLeading)
                 // Only the leader checks these, because another node's registry may be behind.
+                .or(() -> features.whyNotKnown(settings.asChange()))
                 .or(() -> checkReplication(copies, nodes))
                 .or(() -> machine.tooManyPartitions(0, count))
                 .or(this::whyNoRoom);
@@ -243,7 +245,7 @@ public final class MetadataService implements ReplicaListener {
             int replicationFactor,
             Consumer<Outcome> answer) {
         Optional<Refusal> refusal = TopicName.checkChangeable(topic)
-                .or(() -> checkMaxBatchBytes(settings.maxBatchBytes().orElse(0)))
+                .or(() -> checkMaxBatchBytes(settings))
                 .or(() -> partitions == 0 ? Optional.empty() : checkAtLeastOne(partitions))
                 .or(() -> replicationFactor == 0 ? Optional.empty() : checkReplicationFactor(replicationFactor))
                 .or(this::whyNotLeading)
@@ -279,6 +281,7 @@ public final class MetadataService implements ReplicaListener {
                 : machine.tooManyPartitions(before, added);
         int copies = replicationFactor != 0 ? replicationFactor : existing.get().replicationFactor();
         Optional<Refusal> refusal = wrongCount
+                .or(() -> features.whyNotKnown(settings))
                 .or(() -> replicationFactor == 0
                         ? Optional.empty()
                         : features.whyNotOn(Feature.REPLICA_COUNT, "changes of the number of replicas"))
@@ -451,13 +454,13 @@ public final class MetadataService implements ReplicaListener {
         return Optional.empty();
     }
 
-    private Optional<Refusal> checkMaxBatchBytes(int maxBatchBytes) {
+    private Optional<Refusal> checkMaxBatchBytes(TopicSettings.Change settings) {
+        long maxBatchBytes = settings.get(TopicSetting.MAX_BATCH_BYTES).orElse(0L);
         return maxBatchBytes < 0 || maxBatchBytes > maxTopicBatchBytes
                 ? Optional.of(invalid(
                         "max_batch_bytes",
                         "a topic's batch limit is 1 to " + maxTopicBatchBytes
-                                + " bytes, or 0 for the cluster's limit; not "
-                                + Integer.toUnsignedString(maxBatchBytes)
+                                + " bytes, or 0 for the cluster's limit; not " + maxBatchBytes
                                 + "; for more, raise limits.max_batch_bytes on all nodes"))
                 : Optional.empty();
     }

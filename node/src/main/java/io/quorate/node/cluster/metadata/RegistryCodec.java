@@ -69,12 +69,9 @@ final class RegistryCodec {
     }
 
     private static RegisteredTopic.Builder encode(TopicState topic) {
-        RegisteredTopic.Builder encoded = RegisteredTopic.newBuilder()
-                .setTopic(topic.name())
-                .setReplicationFactor(topic.replicationFactor())
-                .setMaxBatchBytes(topic.settings().maxBatchBytes())
-                .setRetentionMs(topic.settings().retentionMillis())
-                .setRetentionBytes(topic.settings().retentionBytes());
+        RegisteredTopic.Builder encoded =
+                RegisteredTopic.newBuilder().setTopic(topic.name()).setReplicationFactor(topic.replicationFactor());
+        encoded.putAllSettings(SettingsCodec.write(topic.settings().asChange(), encoded));
         for (TopicState.PartitionState partition : topic.partitions()) {
             RegisteredPartition.Builder members = encoded.addPartitionsBuilder()
                     .setGroupId(partition.groupId())
@@ -145,7 +142,7 @@ final class RegistryCodec {
         return new TopicState(
                 topic.getTopic(),
                 topic.getReplicationFactor(),
-                new TopicSettings(topic.getMaxBatchBytes(), topic.getRetentionMs(), topic.getRetentionBytes()),
+                SettingsCodec.read(topic, topic.getSettingsMap()).applyTo(TopicSettings.DEFAULT),
                 partitions);
     }
 

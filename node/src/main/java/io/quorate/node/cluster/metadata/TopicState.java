@@ -20,7 +20,6 @@ import java.util.stream.IntStream;
 /**
  * A topic in the registry.
  *
- * @param settings the settings as requested; a value of 0 means the cluster's default
  * @param partitions indexed by partition number
  */
 public record TopicState(String name, int replicationFactor, TopicSettings settings, List<PartitionState> partitions) {

@@ -4,7 +4,9 @@ package io.quorate.node.protocol.rpc;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
@@ -20,7 +22,7 @@ import io.quorate.v1.ListTopicsRequest;
 import io.quorate.v1.ListTopicsResponse;
 import io.quorate.v1.TopicConfig;
 import io.quorate.v1.TopicServiceGrpc;
-import java.util.OptionalInt;
+import java.util.Map;
 
 /** Implements {@code quorate.v1.TopicService} behind the door. Event loop only. */
 public final class TopicGrpcService implements BindableService {
@@ -29,16 +31,30 @@ public final class TopicGrpcService implements BindableService {
         return new Handlers().bindService();
     }
 
-    private static TopicSettings.Change settings(TopicConfig config) throws InvalidRequestException {
-        return new TopicSettings.Change(
-                config.hasMaxBatchBytes()
-                        ? OptionalInt.of(Requests.count("config.max_batch_bytes", config.getMaxBatchBytes()))
-                        : OptionalInt.empty(),
-                Requests.optional(config.hasRetentionMs(), "config.retention_ms", config.getRetentionMs()),
-                Requests.optional(config.hasRetentionBytes(), "config.retention_bytes", config.getRetentionBytes()));
+    private static TopicSettings.Change settings(TopicConfig config, Map<String, String> byName)
+            throws InvalidRequestException {
+        TopicSettings.Change fields = TopicSettings.Change.NONE;
+        if (config.hasMaxBatchBytes()) {
+            fields = fields.with(TopicSetting.MAX_BATCH_BYTES, (long)
+                    Requests.count("config.max_batch_bytes", config.getMaxBatchBytes()));
+        }
+        if (config.hasRetentionMs()) {
+            fields = fields.with(
+                    TopicSetting.RETENTION_MS, Requests.number("config.retention_ms", config.getRetentionMs()));
+        }
+        if (config.hasRetentionBytes()) {
+            fields = fields.with(
+                    TopicSetting.RETENTION_BYTES,
+                    Requests.number("config.retention_bytes", config.getRetentionBytes()));
+        }
+        Result<TopicSettings.Change> all = fields.with(byName);
+        if (all instanceof Result.Refused<TopicSettings.Change> refused) {
+            throw new InvalidRequestException(refused.refusal());
+        }
+        return ((Result.Ok<TopicSettings.Change>) all).value();
     }
 
-    private final class Handlers extends TopicServiceGrpc.TopicServiceImplBase {
+    private static final class Handlers extends TopicServiceGrpc.TopicServiceImplBase {
         @Override
         public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> client) {
             try {
@@ -48,9 +64,10 @@ public final class TopicGrpcService implements BindableService {
                                 request.getTopic(),
                                 Requests.count("partitions", request.getPartitions()),
                                 Requests.count("replication_factor", request.getReplicationFactor()),
-                                settings(request.getConfig()).applyTo(TopicSettings.DEFAULT),
+                                settings(request.getConfig(), request.getSettingsMap())
+                                        .applyTo(TopicSettings.DEFAULT),
                                 result -> Answers.send(client, result, topic -> CreateTopicResponse.newBuilder()
-                                        .setTopic(ViewCodec.toProto(topic))
+                                        .setTopic(ViewCodec.withDefaults(topic))
                                         .build()));
             } catch (InvalidRequestException invalid) {
                 client.onError(ErrorMapping.toStatus(invalid.refusal()));
@@ -76,7 +93,7 @@ public final class TopicGrpcService implements BindableService {
                     client,
                     () -> Answers.send(
                             client, grant.node().topic(request.getTopic()), topic -> DescribeTopicResponse.newBuilder()
-                                    .setTopic(ViewCodec.toProto(topic))
+                                    .setTopic(ViewCodec.withDefaults(topic))
                                     .build()));
         }
 
@@ -88,11 +105,11 @@ public final class TopicGrpcService implements BindableService {
                         .alterTopic(
                                 request.getTopic(),
                                 Requests.number("group_id", request.getGroupId()),
-                                settings(request.getConfig()),
+                                settings(request.getConfig(), request.getSettingsMap()),
                                 Requests.count("partitions", request.getPartitions()),
                                 Requests.count("replication_factor", request.getReplicationFactor()),
                                 result -> Answers.send(client, result, topic -> AlterTopicResponse.newBuilder()
-                                        .setTopic(ViewCodec.toProto(topic))
+                                        .setTopic(ViewCodec.withDefaults(topic))
                                         .build()));
             } catch (InvalidRequestException invalid) {
                 client.onError(ErrorMapping.toStatus(invalid.refusal()));

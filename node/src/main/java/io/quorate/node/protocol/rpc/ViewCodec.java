@@ -11,6 +11,8 @@ import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.ScrubView;
 import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.ClusterView.TopicView;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.security.AccessMessages;
 import io.quorate.v1.Clock;
 import io.quorate.v1.DescribeClusterResponse;
@@ -53,13 +55,30 @@ final class ViewCodec {
     }
 
     static Topic toProto(TopicView view) {
+        return toProto(view, false);
+    }
+
+    /** For an answer about one topic. In a list of thousands, the defaults would exceed the size of a message. */
+    static Topic withDefaults(TopicView view) {
+        return toProto(view, true);
+    }
+
+    private static Topic toProto(TopicView view, boolean withDefaults) {
+        TopicSettings settings = view.settings();
         Topic.Builder topic = Topic.newBuilder()
                 .setName(view.name())
                 .setReplicationFactor(view.replicationFactor())
                 .setConfig(TopicConfig.newBuilder()
-                        .setMaxBatchBytes(view.settings().maxBatchBytes())
-                        .setRetentionMs(view.settings().retentionMillis())
-                        .setRetentionBytes(view.settings().retentionBytes()));
+                        .setMaxBatchBytes(Math.toIntExact(settings.get(TopicSetting.MAX_BATCH_BYTES)))
+                        .setRetentionMs(settings.get(TopicSetting.RETENTION_MS))
+                        .setRetentionBytes(settings.get(TopicSetting.RETENTION_BYTES)));
+        TopicSetting.all().forEach((name, setting) -> {
+            if (settings.given().containsKey(name)) {
+                topic.putSettings(name, String.valueOf(settings.get(setting)));
+            } else if (withDefaults) {
+                topic.putDefaultSettings(name, String.valueOf(settings.get(setting)));
+            }
+        });
         view.partitions().forEach(partition -> topic.addPartitions(toProto(partition)));
         return topic.build();
     }

@@ -3,8 +3,8 @@ package io.quorate.node.replication.hosting;
 
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.partition.PartitionReplica;
-import io.quorate.node.replication.partition.Retention;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.Message;
@@ -17,8 +17,8 @@ record HostedPartition(PartitionReplica partition) implements HostedReplica {
     }
 
     @Override
-    public void configure(int maxBatchBytes, Retention retention) {
-        partition.configure(maxBatchBytes, retention);
+    public void configure(TopicSettings settings) {
+        partition.configure(settings);
     }
 
     @Override

@@ -3,9 +3,9 @@ package io.quorate.node.replication.hosting;
 
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
-import io.quorate.node.replication.partition.Retention;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
@@ -23,7 +23,7 @@ public interface HostedReplica {
     Replica replica();
 
     /** Takes over the settings of the replica's topic. */
-    default void configure(int maxBatchBytes, Retention retention) {}
+    default void configure(TopicSettings settings) {}
 
     /** Handles a peer's message. Returns false if it was dropped as damaged. */
     boolean step(NodeId from, Message message);

@@ -6,13 +6,13 @@ import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.replication.partition.PartitionReplica;
-import io.quorate.node.replication.partition.Retention;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.PeerMessage;
@@ -61,8 +61,7 @@ public final class LocalReplicas {
      *     registry cannot undo a settled change on which other nodes have acted
      * @param placement version of the placement that wants these members
      * @param preferred node of the preferred leader
-     * @param maxBatchBytes size limit of a batch
-     * @param retention how much of the log is kept
+     * @param settings those of the topic, as they are in effect on this node
      */
     public record Wanted(
             GroupName name,
@@ -71,8 +70,7 @@ public final class LocalReplicas {
             Membership target,
             int placement,
             NodeId preferred,
-            int maxBatchBytes,
-            Retention retention) {}
+            TopicSettings settings) {}
 
     private final ReplicaContext context;
     private final GroupDirectories directories;
@@ -129,7 +127,7 @@ public final class LocalReplicas {
             slot.next = Optional.of(wanted);
         } else if (slot.wanted.member().equals(wanted.member())) {
             slot.wanted = wanted;
-            slot.replica().ifPresent(replica -> replica.configure(wanted.maxBatchBytes(), wanted.retention()));
+            slot.replica().ifPresent(replica -> replica.configure(wanted.settings()));
         } else {
             slot.next = Optional.of(wanted);
             end(slot, PartitionRefusals.replicaLeft(wanted.name()));
@@ -239,8 +237,7 @@ public final class LocalReplicas {
         GroupName name = slot.wanted.name();
         return name.isCoordinator()
                 ? coordinators.start(name, log, cores)
-                : new HostedPartition(new PartitionReplica(
-                        context, name, log, cores, slot.wanted.maxBatchBytes(), slot.wanted.retention()));
+                : new HostedPartition(new PartitionReplica(context, name, log, cores, slot.wanted.settings()));
     }
 
     /** Closes a log for which no replica was started. */

@@ -12,6 +12,8 @@ import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
@@ -63,15 +65,14 @@ public final class PartitionReplica implements ReplicaListener {
      * Starts the replica from its log.
      *
      * @param cores creates a core from the recovered log
-     * @param maxBatchBytes size limit of a batch
+     * @param settings those of the topic, as they are in effect on this node
      */
     public PartitionReplica(
             ReplicaContext sharedContext,
             GroupName name,
             GroupLog log,
             Function<GroupLog, RaftCore> cores,
-            int maxBatchBytes,
-            Retention retention) {
+            TopicSettings settings) {
         this.name = name;
         this.machine = new PartitionStateMachine(name);
         log.state().ifPresent(machine::restore);
@@ -80,7 +81,13 @@ public final class PartitionReplica implements ReplicaListener {
         this.space = context.disk().space();
         this.leaders = context.locator();
         this.appends = new PartitionAppends(
-                context.loop(), context.time(), space, context.budget(), context.features(), this, maxBatchBytes);
+                context.loop(),
+                context.time(),
+                space,
+                context.budget(),
+                context.features(),
+                this,
+                maxBatchBytes(settings));
         this.reads = new PartitionReads(
                 context.loop(),
                 context.readExecutor(),
@@ -96,7 +103,7 @@ public final class PartitionReplica implements ReplicaListener {
                 context.disk().space(),
                 context.raft().electionTimeoutTicks(),
                 this,
-                retention);
+                Retention.of(settings));
         noteBeginning();
     }
 
@@ -104,9 +111,13 @@ public final class PartitionReplica implements ReplicaListener {
         return name;
     }
 
-    public void configure(int newMaxBatchBytes, Retention newRetention) {
-        appends.setMaxBatchBytes(newMaxBatchBytes);
-        trimmer.setRetention(newRetention);
+    public void configure(TopicSettings settings) {
+        appends.setMaxBatchBytes(maxBatchBytes(settings));
+        trimmer.setRetention(Retention.of(settings));
+    }
+
+    private static int maxBatchBytes(TopicSettings settings) {
+        return Math.toIntExact(settings.get(TopicSetting.MAX_BATCH_BYTES));
     }
 
     public Replica replica() {

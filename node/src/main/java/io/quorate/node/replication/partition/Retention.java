@@ -2,6 +2,8 @@
 package io.quorate.node.replication.partition;
 
 import io.quorate.logstore.SegmentInfo;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.time.ClusterClock;
 import java.util.List;
 
@@ -13,7 +15,6 @@ import java.util.List;
  * @param bytes a segment may be deleted if this many bytes of the log remain; 0: no limit
  */
 public record Retention(long millis, long bytes) {
-    public static final Retention FOR_EVER = new Retention(0, 0);
 
     /** A segment is sealed after the retention time divided by this, because its records are deleted together. */
     private static final int SEGMENTS_PER_TIME = 8;
@@ -25,6 +26,10 @@ public record Retention(long millis, long bytes) {
         if (millis < 0 || bytes < 0) {
             throw new IllegalArgumentException("retention of " + millis + " ms, " + bytes + " bytes is negative");
         }
+    }
+
+    static Retention of(TopicSettings settings) {
+        return new Retention(settings.get(TopicSetting.RETENTION_MS), settings.get(TopicSetting.RETENTION_BYTES));
     }
 
     /**

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.feature.Feature;
 import io.quorate.raft.log.EntryId;
@@ -20,8 +21,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
@@ -63,11 +63,14 @@ class MetadataStateMachineTest {
                 new Change.MovePartition(1, List.of(new NodeId(3), new NodeId(1)), 2),
                 new Change.SettlePartition(1, 3),
                 new Change.RaiseFeatureLevel(Feature.HIGHEST_LEVEL),
-                new Change.CreateTopic("orders", 3, new TopicSettings(1000, 0, 0), placements(2)),
+                new Change.CreateTopic(
+                        "orders", 3, TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, 1000L), placements(2)),
                 new Change.AlterTopic(
                         "orders",
                         7,
-                        new TopicSettings.Change(OptionalInt.of(0), OptionalLong.of(60_000), OptionalLong.empty()),
+                        TopicSettings.Change.NONE
+                                .with(TopicSetting.MAX_BATCH_BYTES, 0L)
+                                .with(TopicSetting.RETENTION_MS, 60_000L),
                         2,
                         placements(1),
                         5),
@@ -136,9 +139,9 @@ class MetadataStateMachineTest {
     @Test
     @DisplayName("gives every partition a group id of its own and never gives one twice")
     void groupIds() {
-        apply(new Change.CreateTopic("a", 3, new TopicSettings(0, 0, 0), placements(2)));
+        apply(new Change.CreateTopic("a", 3, TopicSettings.DEFAULT, placements(2)));
         apply(new Change.DeleteTopic("a", 0));
-        apply(new Change.CreateTopic("b", 3, new TopicSettings(0, 0, 0), placements(1)));
+        apply(new Change.CreateTopic("b", 3, TopicSettings.DEFAULT, placements(1)));
         apply(new Change.AlterTopic("b", 0, TopicSettings.Change.NONE, 0, placements(2), 0));
 
         assertEquals(
@@ -152,9 +155,9 @@ class MetadataStateMachineTest {
     @Test
     @DisplayName("alters a topic only if it has the expected group id")
     void altersWhatIsMeant() {
-        apply(new Change.CreateTopic("a", 3, new TopicSettings(0, 0, 0), placements(1)));
+        apply(new Change.CreateTopic("a", 3, TopicSettings.DEFAULT, placements(1)));
         apply(new Change.DeleteTopic("a", 1));
-        apply(new Change.CreateTopic("a", 3, new TopicSettings(0, 0, 0), placements(1)));
+        apply(new Change.CreateTopic("a", 3, TopicSettings.DEFAULT, placements(1)));
 
         assertEquals(
                 Reason.TOPIC_RECREATED,
@@ -167,7 +170,7 @@ class MetadataStateMachineTest {
     @Test
     @DisplayName("adds partitions only once when a request is repeated")
     void altersOnce() {
-        apply(new Change.CreateTopic("a", 3, new TopicSettings(0, 0, 0), placements(1)));
+        apply(new Change.CreateTopic("a", 3, TopicSettings.DEFAULT, placements(1)));
 
         apply(new Change.AlterTopic("a", 0, TopicSettings.Change.NONE, 1, placements(2), 0));
         apply(new Change.AlterTopic("a", 0, TopicSettings.Change.NONE, 1, placements(2), 0));
@@ -179,11 +182,11 @@ class MetadataStateMachineTest {
     @Test
     @DisplayName("refuses changes that other changes have overtaken")
     void overtaken() {
-        apply(new Change.CreateTopic("a", 3, new TopicSettings(0, 0, 0), placements(1)));
+        apply(new Change.CreateTopic("a", 3, TopicSettings.DEFAULT, placements(1)));
 
         assertEquals(
                 Reason.TOPIC_EXISTS,
-                reason(apply(new Change.CreateTopic("a", 3, new TopicSettings(0, 0, 0), placements(1)))));
+                reason(apply(new Change.CreateTopic("a", 3, TopicSettings.DEFAULT, placements(1)))));
         assertEquals(Reason.UNKNOWN_TOPIC, reason(apply(new Change.DeleteTopic("b", 0))));
         assertEquals(
                 Reason.UNKNOWN_TOPIC,
@@ -252,8 +255,15 @@ class MetadataStateMachineTest {
     void snapshot() {
         apply(new Change.RegisterNode(new NodeId(3), "host:7402", -5, "host:7502"));
         apply(new Change.AddNode(new NodeId(9), "host:7509"));
-        apply(new Change.CreateTopic("gone", 3, new TopicSettings(0, 0, 0), placements(2)));
-        apply(new Change.CreateTopic("orders", 3, new TopicSettings(1000, 60_000, 1 << 30), placements(3)));
+        apply(new Change.CreateTopic("gone", 3, TopicSettings.DEFAULT, placements(2)));
+        apply(new Change.CreateTopic(
+                "orders",
+                3,
+                TopicSettings.DEFAULT
+                        .with(TopicSetting.MAX_BATCH_BYTES, 1000L)
+                        .with(TopicSetting.RETENTION_MS, 60_000L)
+                        .with(TopicSetting.RETENTION_BYTES, 1L << 30),
+                placements(3)));
         apply(new Change.DeleteTopic("gone", 0));
         apply(new Change.MovePartition(3, List.of(new NodeId(9), new NodeId(2), new NodeId(1)), 0));
 
@@ -282,12 +292,12 @@ class MetadataStateMachineTest {
             }
         });
         for (String name : List.of("kept", "deleted", "again")) {
-            apply(new Change.CreateTopic(name, 3, new TopicSettings(0, 0, 0), placements(1)));
+            apply(new Change.CreateTopic(name, 3, TopicSettings.DEFAULT, placements(1)));
         }
         behind.restore(new GroupSnapshot(new EntryId(1, 3), 0, registry.freeze().encode(), Payload.EMPTY));
         apply(new Change.DeleteTopic("deleted", 0));
         apply(new Change.DeleteTopic("again", 0));
-        apply(new Change.CreateTopic("again", 3, new TopicSettings(0, 0, 0), placements(1)));
+        apply(new Change.CreateTopic("again", 3, TopicSettings.DEFAULT, placements(1)));
 
         behind.restore(new GroupSnapshot(new EntryId(1, 9), 0, registry.freeze().encode(), Payload.EMPTY));
 
@@ -315,7 +325,10 @@ class MetadataStateMachineTest {
                 new TopicState(
                         "orders",
                         3,
-                        new TopicSettings(1000, 60_000, 16_384),
+                        TopicSettings.DEFAULT
+                                .with(TopicSetting.MAX_BATCH_BYTES, 1000L)
+                                .with(TopicSetting.RETENTION_MS, 60_000L)
+                                .with(TopicSetting.RETENTION_BYTES, 16_384L),
                         List.of(new TopicState.PartitionState(3, REPLICAS))),
                 read.topic("orders").orElseThrow());
         assertEquals(read.topics(), restored(read.freeze().encode()).topics());
@@ -343,6 +356,36 @@ class MetadataStateMachineTest {
                 List.of(new NodeId(2), new NodeId(3)),
                 read.partition(1).orElseThrow().joining());
         assertEquals(written, read.freeze().encode());
+    }
+
+    @Test
+    @DisplayName("keeps the first three settings in the fields that every release reads, and all others in a map")
+    void fixtureOfSettings() {
+        String later = "0a0a056c61746572120131"; // an entry: later=1
+        Payload creation = hex("090100000000000000" + "1a190a01611001" + "18e807" + "22030a0101" + "3a" + later);
+        Payload change = hex("090100000000000000" + "2a150a0161" + "2005" + "2800" + "4a0c0a076f746865722e78120132");
+        Payload snapshot = hex(
+                "08031002" // version, next group
+                        + "22310a01611001" // topic "a" with one replica
+                        + "18e8072005" // max.batch.bytes, retention.ms
+                        + "320b08011201011a0101220101" // its only partition
+                        + "3a" + later + "3a0c0a076f746865722e78120132" // other.x=2
+                        + "2802"); // feature level
+
+        apply(new Change.RaiseFeatureLevel(2));
+        apply(creation);
+        apply(change);
+
+        assertEquals(
+                Map.of("later", "1", "max.batch.bytes", "1000", "other.x", "2", "retention.ms", "5"),
+                restored(snapshot).topic("a").orElseThrow().settings().given());
+        assertEquals(snapshot, registry.freeze().encode());
+        assertEquals(creation, MetadataCodec.encode(MetadataCodec.decode(creation)));
+        assertEquals(change, MetadataCodec.encode(MetadataCodec.decode(change)));
+    }
+
+    private static Payload hex(String digits) {
+        return Payload.wrap(HexFormat.of().parseHex(digits));
     }
 
     @Test

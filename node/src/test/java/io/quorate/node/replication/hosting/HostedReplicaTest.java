@@ -15,11 +15,12 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.ReadTurns;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.partition.PartitionReplica;
-import io.quorate.node.replication.partition.Retention;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.node.testing.QueuedLoop;
@@ -92,7 +93,13 @@ class HostedReplicaTest {
     private void want(long groupId) {
         Membership members = new Membership(List.of(SELF));
         replicas.want(new LocalReplicas.Wanted(
-                name(groupId), MemberId.of(SELF, 0), members, members, 0, SELF, 1024, Retention.FOR_EVER));
+                name(groupId),
+                MemberId.of(SELF, 0),
+                members,
+                members,
+                0,
+                SELF,
+                TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, 1024L)));
     }
 
     private Refusal refusal(long groupId) {

@@ -8,10 +8,11 @@ import io.quorate.logstore.LogStoreConfig;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.ReadTurns;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.ReplicaObserver;
-import io.quorate.node.replication.partition.Retention;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.node.testing.QueuedLoop;
@@ -95,8 +96,7 @@ class LocalReplicasTest {
                 members,
                 tenure,
                 SELF,
-                1024,
-                Retention.FOR_EVER));
+                TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, 1024L)));
     }
 
     @Test

@@ -15,6 +15,8 @@ import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.feature.Features;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.disk.DiskLimits;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.disk.ReadTurns;
@@ -126,8 +128,7 @@ class PartitionReadsTest {
                 new GroupName(7, "t", 0),
                 GroupLog.of(store),
                 log -> new RaftCore(RAFT, SELF, log.membershipHistory(members), store.recovered(), new Prng(1)),
-                1000,
-                Retention.FOR_EVER);
+                TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, 1000L));
     }
 
     private static final class Sink implements ReadSink {

@@ -6,6 +6,7 @@ import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.metadata.MetadataService;
@@ -36,7 +37,9 @@ import org.slf4j.LoggerFactory;
 final class AuditLog {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
 
-    private static final TopicSettings RETENTION = new TopicSettings(0, TimeUnit.DAYS.toMillis(90), 256 << 20);
+    private static final TopicSettings RETENTION = TopicSettings.DEFAULT
+            .with(TopicSetting.RETENTION_MS, TimeUnit.DAYS.toMillis(90))
+            .with(TopicSetting.RETENTION_BYTES, 256L << 20);
     private static final long REPEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long SUM_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long FLUSH_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -111,7 +111,9 @@ public final class JsonInput {
                 continue;
             }
             requireFirst(given, field, prefix + name);
-            if (field.proto().isRepeated()) {
+            if (field.proto().isMapField()) {
+                map(field, message, prefix + name);
+            } else if (field.proto().isRepeated()) {
                 list(field, message, prefix + name);
             } else {
                 field.put(message, value(field, message, prefix + name));
@@ -130,15 +132,46 @@ public final class JsonInput {
         expect(JsonToken.BEGIN_ARRAY, place, "a list");
         json.beginArray();
         for (int index = 0; json.hasNext(); index++) {
-            if (++elements > MAX_ELEMENTS) {
-                throw new BadInputException(
-                        place,
-                        "exceeds the limit of " + MAX_ELEMENTS
-                                + " list elements in one request; send several requests");
-            }
+            count(place);
             field.put(message, value(field, message, place + "[" + index + "]"));
         }
         json.endArray();
+    }
+
+    /** Reads a map of strings. A number or a truth value counts as its text, and null as the empty text. */
+    private void map(Shape.Field field, Message.Builder message, String place) throws IOException {
+        expect(JsonToken.BEGIN_OBJECT, place, "an object");
+        Shape entry = Shape.of(field.proto().getMessageType());
+        Shape.Field key = entry.field("key", "");
+        Shape.Field value = entry.field("value", "");
+        Set<String> names = new HashSet<>();
+        json.beginObject();
+        while (json.hasNext()) {
+            count(place);
+            String name = json.nextName();
+            String inner = place + "." + name;
+            if (!names.add(name)) {
+                throw new BadInputException(inner, "is given twice; give only one");
+            }
+            Message.Builder pair = field.newValue(message);
+            key.put(pair, Scalars.parse(key, name, inner));
+            switch (json.peek()) {
+                case NULL -> json.nextNull();
+                case BOOLEAN -> value.put(pair, String.valueOf(json.nextBoolean()));
+                case NUMBER -> value.put(pair, json.nextString());
+                default -> value.put(pair, value(value, pair, inner));
+            }
+            field.put(message, pair.build());
+        }
+        json.endObject();
+    }
+
+    private void count(String place) {
+        if (++elements > MAX_ELEMENTS) {
+            throw new BadInputException(
+                    place,
+                    "exceeds the limit of " + MAX_ELEMENTS + " list elements in one request; send several requests");
+        }
     }
 
     private Object value(Shape.Field field, Message.Builder message, String place) throws IOException {

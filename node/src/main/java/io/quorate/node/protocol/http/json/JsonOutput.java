@@ -87,6 +87,17 @@ public final class JsonOutput {
     }
 
     private static void value(JsonWriter json, FieldDescriptor field, Object value) throws IOException {
+        if (field.isMapField()) {
+            FieldDescriptor key = field.getMessageType().findFieldByName("key");
+            FieldDescriptor text = field.getMessageType().findFieldByName("value");
+            json.beginObject();
+            for (Object element : (List<?>) value) {
+                Message entry = (Message) element;
+                value(json.name((String) entry.getField(key)), text, entry.getField(text));
+            }
+            json.endObject();
+            return;
+        }
         if (value instanceof List<?> list) {
             json.beginArray();
             for (Object element : list) {

@@ -41,6 +41,13 @@ public final class Schemas {
 
     public Map<String, Object> of(Shape.Field field) {
         FieldDescriptor proto = field.proto();
+        if (proto.isMapField()) {
+            return object(
+                    "type",
+                    "object",
+                    "additionalProperties",
+                    of(Shape.of(proto.getMessageType()).field("value", "")));
+        }
         Map<String, Object> single =
                 switch (proto.getJavaType()) {
                     case MESSAGE -> of(Shape.of(proto.getMessageType()));

@@ -6,6 +6,7 @@ import static io.quorate.node.protocol.rpc.access.MethodRule.rule;
 import io.grpc.MethodDescriptor;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.door.access.Action;
 import io.quorate.node.door.access.Actions;
 import io.quorate.v1.AlterTopicRequest;
@@ -75,7 +76,9 @@ final class MethodRules {
     private static Action toAlter(AlterTopicRequest request) {
         return Actions.alterTopic(
                 request.getTopic(),
-                request.getConfig().hasRetentionMs() || request.getConfig().hasRetentionBytes());
+                request.getConfig().hasRetentionMs()
+                        || request.getConfig().hasRetentionBytes()
+                        || request.getSettingsMap().keySet().stream().anyMatch(TopicSetting::deletesRecords));
     }
 
     private static List<MethodRule<?, ?>> groups() {

@@ -20,6 +20,7 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.raft.log.Payload;
 import java.util.List;
@@ -157,7 +158,13 @@ final class FakeNodeApi implements NodeApi {
             int replicationFactor,
             Consumer<Result<ClusterView.TopicView>> answer) {
         answer.accept(answer(new ClusterView.TopicView(
-                topic, partitions, settings.applyTo(new TopicSettings(-1, 8, 9)), List.of())));
+                topic,
+                partitions,
+                settings.applyTo(TopicSettings.DEFAULT
+                        .with(TopicSetting.MAX_BATCH_BYTES, -1L)
+                        .with(TopicSetting.RETENTION_MS, 8L)
+                        .with(TopicSetting.RETENTION_BYTES, 9L)),
+                List.of())));
     }
 
     @Override

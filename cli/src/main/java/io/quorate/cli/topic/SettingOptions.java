@@ -6,13 +6,18 @@ import io.quorate.cli.base.LongSizes;
 import io.quorate.cli.base.Sizes;
 import io.quorate.client.TopicOptions;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
 /** The settings of a topic, which can be given when it is created and later. */
-final class RetentionOptions {
+final class SettingOptions {
     /** Parses a duration in which 0 means "no limit", and says so in its errors. */
     static final class Age implements ITypeConverter<Duration> {
         @Override
@@ -46,14 +51,23 @@ final class RetentionOptions {
             description = "Delete the oldest records of a partition, but keep at least this much; 0: never.")
     private @Nullable Long retentionBytes;
 
+    @Option(
+            names = "--set",
+            paramLabel = "NAME=VALUE",
+            description =
+                    "Any setting, such as retention.ms=7d; NAME= restores its default. May be repeated. quorate topic"
+                            + " describe --settings lists them.")
+    private Map<String, String> byName = new LinkedHashMap<>();
+
     boolean areGiven() {
-        return maxBatchBytes != null || retention != null || retentionBytes != null;
+        return !options().equals(TopicOptions.NONE);
     }
 
     TopicOptions options() {
-        TopicOptions options = TopicOptions.NONE;
-        options = maxBatchBytes == null ? options : options.withMaxBatchBytes(maxBatchBytes);
-        options = retention == null ? options : options.withRetention(retention);
-        return retentionBytes == null ? options : options.withRetentionBytes(retentionBytes);
+        return new TopicOptions(
+                maxBatchBytes == null ? OptionalInt.empty() : OptionalInt.of(maxBatchBytes),
+                Optional.ofNullable(retention),
+                retentionBytes == null ? OptionalLong.empty() : OptionalLong.of(retentionBytes),
+                byName);
     }
 }
