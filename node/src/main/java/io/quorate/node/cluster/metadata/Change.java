@@ -8,21 +8,58 @@ import java.util.List;
 
 /** A change to the registry. Each change is one entry in the log of the metadata group. */
 public sealed interface Change {
+    /** One for each record. A switch expression over it without a default does not compile while it lacks a kind. */
+    enum Kind {
+        REGISTER_NODE,
+        ADD_NODE,
+        ADMIT_NODE,
+        CHANGE_NODE_STATE,
+        MOVE_PARTITION,
+        SETTLE_PARTITION,
+        RAISE_FEATURE_LEVEL,
+        ACCESS,
+        CREATE_TOPIC,
+        DELETE_TOPIC,
+        ALTER_TOPIC
+    }
+
+    Kind kind();
+
     /**
      * Records the addresses of a member.
      *
      * @param incarnation the node's disk id
      * @param peerAddress where peers reach the node; empty means the configured address
      */
-    record RegisterNode(NodeId node, String clientAddress, long incarnation, String peerAddress) implements Change {}
+    record RegisterNode(NodeId node, String clientAddress, long incarnation, String peerAddress) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.REGISTER_NODE;
+        }
+    }
 
     /** Allows a node to join. */
-    record AddNode(NodeId node, String peerAddress) implements Change {}
+    record AddNode(NodeId node, String peerAddress) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.ADD_NODE;
+        }
+    }
 
     /** Admits a node with this disk id. Its previous disk counts as lost. */
-    record AdmitNode(NodeId node, long incarnation) implements Change {}
+    record AdmitNode(NodeId node, long incarnation) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.ADMIT_NODE;
+        }
+    }
 
-    record ChangeNodeState(NodeId node, NodeRecord.State state) implements Change {}
+    record ChangeNodeState(NodeId node, NodeRecord.State state) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.CHANGE_NODE_STATE;
+        }
+    }
 
     /**
      * Gives a partition a new placement.
@@ -31,30 +68,60 @@ public sealed interface Change {
      * @param placement the version that is replaced, so that a late request changes nothing
      */
     record MovePartition(long groupId, List<NodeId> nodes, int placement) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.MOVE_PARTITION;
+        }
+
         public MovePartition {
             nodes = List.copyOf(nodes);
         }
     }
 
     /** Completes a move: the partition's group has committed the membership of this placement. */
-    record SettlePartition(long groupId, int placement) implements Change {}
+    record SettlePartition(long groupId, int placement) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.SETTLE_PARTITION;
+        }
+    }
 
     /** Switches on the features up to this level. All members must know them. */
-    record RaiseFeatureLevel(int level) implements Change {}
+    record RaiseFeatureLevel(int level) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.RAISE_FEATURE_LEVEL;
+        }
+    }
 
     /** Changes users, tokens, rules, quotas or the security mode. */
-    record Access(AccessChange change) implements Change {}
+    record Access(AccessChange change) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.ACCESS;
+        }
+    }
 
     /** @param placements the nodes of each partition; the first is the preferred leader */
     record CreateTopic(String topic, int replicationFactor, TopicSettings settings, List<List<NodeId>> placements)
             implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.CREATE_TOPIC;
+        }
+
         public CreateTopic {
             placements = placements.stream().map(List::copyOf).toList();
         }
     }
 
     /** @param groupId the expected group id of partition 0; 0 matches any */
-    record DeleteTopic(String topic, long groupId) implements Change {}
+    record DeleteTopic(String topic, long groupId) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.DELETE_TOPIC;
+        }
+    }
 
     /**
      * @param groupId the expected group id of partition 0; 0 matches any
@@ -70,6 +137,11 @@ public sealed interface Change {
             List<List<NodeId>> added,
             int replicationFactor)
             implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.ALTER_TOPIC;
+        }
+
         public AlterTopic {
             added = added.stream().map(List::copyOf).toList();
         }

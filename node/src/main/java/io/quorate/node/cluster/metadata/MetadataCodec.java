@@ -30,63 +30,84 @@ public final class MetadataCodec {
     private MetadataCodec() {}
 
     public static Payload encode(Command command) {
-        MetadataCommand.Builder builder = MetadataCommand.newBuilder().setRequestId(command.requestId());
-        Change change = command.change();
-        if (change instanceof Change.RegisterNode node) {
-            builder.setRegisterNode(io.quorate.internal.v1.RegisterNode.newBuilder()
-                    .setNodeId(node.node().value())
-                    .setClientAddress(node.clientAddress())
-                    .setIncarnation(node.incarnation())
-                    .setPeerAddress(node.peerAddress()));
-        } else if (change instanceof Change.CreateTopic create) {
-            CreateTopicCommand.Builder creation = CreateTopicCommand.newBuilder()
-                    .setTopic(create.topic())
-                    .setReplicationFactor(create.replicationFactor())
-                    .addAllPlacements(placements(create.placements()));
-            builder.setCreateTopic(creation.putAllSettings(
-                    SettingsCodec.write(create.settings().asChange(), creation)));
-        } else if (change instanceof Change.DeleteTopic delete) {
-            builder.setDeleteTopic(
-                    DeleteTopicCommand.newBuilder().setTopic(delete.topic()).setGroupId(delete.groupId()));
-        } else if (change instanceof Change.AlterTopic alter) {
-            AlterTopicCommand.Builder alteration = AlterTopicCommand.newBuilder()
-                    .setTopic(alter.topic())
-                    .setGroupId(alter.groupId())
-                    .setPartitionsBefore(alter.partitionsBefore())
-                    .addAllAdded(placements(alter.added()))
-                    .setReplicationFactor(alter.replicationFactor());
-            builder.setAlterTopic(alteration.putAllSettings(SettingsCodec.write(alter.settings(), alteration)));
-        } else if (change instanceof Change.Access access) {
-            builder.setAccess(AccessCodec.encode(access.change()));
-        }
-        encodeMembers(change, builder);
-        return Payload.wrap(builder.build().toByteArray());
+        return Payload.wrap(encode(command.change())
+                .setRequestId(command.requestId())
+                .build()
+                .toByteArray());
     }
 
-    private static void encodeMembers(Change change, MetadataCommand.Builder builder) {
-        if (change instanceof Change.AddNode add) {
-            builder.setAddNode(
-                    AddNodeCommand.newBuilder().setNodeId(add.node().value()).setPeerAddress(add.peerAddress()));
-        } else if (change instanceof Change.AdmitNode admit) {
-            builder.setAdmitNode(AdmitNodeCommand.newBuilder()
-                    .setNodeId(admit.node().value())
-                    .setIncarnation(admit.incarnation()));
-        } else if (change instanceof Change.ChangeNodeState state) {
-            builder.setChangeNodeState(ChangeNodeStateCommand.newBuilder()
-                    .setNodeId(state.node().value())
-                    .setState(RegistryCodec.encode(state.state())));
-        } else if (change instanceof Change.MovePartition move) {
-            MovePartitionCommand.Builder command =
-                    MovePartitionCommand.newBuilder().setGroupId(move.groupId()).setPlacement(move.placement());
-            move.nodes().forEach(node -> command.addNodes(node.value()));
-            builder.setMovePartition(command);
-        } else if (change instanceof Change.SettlePartition settle) {
-            builder.setSettlePartition(SettlePartitionCommand.newBuilder()
-                    .setGroupId(settle.groupId())
-                    .setPlacement(settle.placement()));
-        } else if (change instanceof Change.RaiseFeatureLevel raise) {
-            builder.setRaiseFeatureLevel(RaiseFeatureLevelCommand.newBuilder().setLevel(raise.level()));
-        }
+    private static MetadataCommand.Builder encode(Change change) {
+        MetadataCommand.Builder command = MetadataCommand.newBuilder();
+        return switch (change.kind()) {
+            case REGISTER_NODE -> {
+                Change.RegisterNode node = (Change.RegisterNode) change;
+                yield command.setRegisterNode(io.quorate.internal.v1.RegisterNode.newBuilder()
+                        .setNodeId(node.node().value())
+                        .setClientAddress(node.clientAddress())
+                        .setIncarnation(node.incarnation())
+                        .setPeerAddress(node.peerAddress()));
+            }
+            case ADD_NODE -> {
+                Change.AddNode add = (Change.AddNode) change;
+                yield command.setAddNode(AddNodeCommand.newBuilder()
+                        .setNodeId(add.node().value())
+                        .setPeerAddress(add.peerAddress()));
+            }
+            case ADMIT_NODE -> {
+                Change.AdmitNode admit = (Change.AdmitNode) change;
+                yield command.setAdmitNode(AdmitNodeCommand.newBuilder()
+                        .setNodeId(admit.node().value())
+                        .setIncarnation(admit.incarnation()));
+            }
+            case CHANGE_NODE_STATE -> {
+                Change.ChangeNodeState state = (Change.ChangeNodeState) change;
+                yield command.setChangeNodeState(ChangeNodeStateCommand.newBuilder()
+                        .setNodeId(state.node().value())
+                        .setState(RegistryCodec.encode(state.state())));
+            }
+            case MOVE_PARTITION -> {
+                Change.MovePartition move = (Change.MovePartition) change;
+                yield command.setMovePartition(MovePartitionCommand.newBuilder()
+                        .setGroupId(move.groupId())
+                        .setPlacement(move.placement())
+                        .addAllNodes(move.nodes().stream().map(NodeId::value).toList()));
+            }
+            case SETTLE_PARTITION -> {
+                Change.SettlePartition settle = (Change.SettlePartition) change;
+                yield command.setSettlePartition(SettlePartitionCommand.newBuilder()
+                        .setGroupId(settle.groupId())
+                        .setPlacement(settle.placement()));
+            }
+            case RAISE_FEATURE_LEVEL ->
+                command.setRaiseFeatureLevel(
+                        RaiseFeatureLevelCommand.newBuilder().setLevel(((Change.RaiseFeatureLevel) change).level()));
+            case ACCESS -> command.setAccess(AccessCodec.encode(((Change.Access) change).change()));
+            case CREATE_TOPIC -> command.setCreateTopic(creation((Change.CreateTopic) change));
+            case ALTER_TOPIC -> command.setAlterTopic(alteration((Change.AlterTopic) change));
+            case DELETE_TOPIC -> {
+                Change.DeleteTopic delete = (Change.DeleteTopic) change;
+                yield command.setDeleteTopic(
+                        DeleteTopicCommand.newBuilder().setTopic(delete.topic()).setGroupId(delete.groupId()));
+            }
+        };
+    }
+
+    private static CreateTopicCommand.Builder creation(Change.CreateTopic create) {
+        CreateTopicCommand.Builder command = CreateTopicCommand.newBuilder()
+                .setTopic(create.topic())
+                .setReplicationFactor(create.replicationFactor())
+                .addAllPlacements(placements(create.placements()));
+        return command.putAllSettings(SettingsCodec.write(create.settings().asChange(), command));
+    }
+
+    private static AlterTopicCommand.Builder alteration(Change.AlterTopic alter) {
+        AlterTopicCommand.Builder command = AlterTopicCommand.newBuilder()
+                .setTopic(alter.topic())
+                .setGroupId(alter.groupId())
+                .setPartitionsBefore(alter.partitionsBefore())
+                .addAllAdded(placements(alter.added()))
+                .setReplicationFactor(alter.replicationFactor());
+        return command.putAllSettings(SettingsCodec.write(alter.settings(), command));
     }
 
     /** @throws UnreadableLogException if this release cannot read the command */

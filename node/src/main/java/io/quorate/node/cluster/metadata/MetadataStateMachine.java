@@ -225,37 +225,19 @@ public final class MetadataStateMachine implements StateMachine {
     }
 
     private Outcome apply(Change change) {
-        if (change instanceof Change.RegisterNode node) {
-            return nodes.register(node);
-        }
-        if (change instanceof Change.AddNode add) {
-            return nodes.add(add);
-        }
-        if (change instanceof Change.AdmitNode admit) {
-            return admit(admit);
-        }
-        if (change instanceof Change.ChangeNodeState state) {
-            return nodes.change(state);
-        }
-        if (change instanceof Change.MovePartition move) {
-            return move(move);
-        }
-        if (change instanceof Change.SettlePartition settle) {
-            return settle(settle);
-        }
-        if (change instanceof Change.RaiseFeatureLevel raise) {
-            return featureLevel.raise(raise);
-        }
-        if (change instanceof Change.Access security) {
-            return changeAccess(security.change());
-        }
-        if (change instanceof Change.CreateTopic create) {
-            return create(create);
-        }
-        if (change instanceof Change.AlterTopic alter) {
-            return alter(alter);
-        }
-        return delete((Change.DeleteTopic) change);
+        return switch (change.kind()) {
+            case REGISTER_NODE -> nodes.register((Change.RegisterNode) change);
+            case ADD_NODE -> nodes.add((Change.AddNode) change);
+            case ADMIT_NODE -> admit((Change.AdmitNode) change);
+            case CHANGE_NODE_STATE -> nodes.change((Change.ChangeNodeState) change);
+            case MOVE_PARTITION -> move((Change.MovePartition) change);
+            case SETTLE_PARTITION -> settle((Change.SettlePartition) change);
+            case RAISE_FEATURE_LEVEL -> featureLevel.raise((Change.RaiseFeatureLevel) change);
+            case ACCESS -> changeAccess(((Change.Access) change).change());
+            case CREATE_TOPIC -> create((Change.CreateTopic) change);
+            case ALTER_TOPIC -> alter((Change.AlterTopic) change);
+            case DELETE_TOPIC -> delete((Change.DeleteTopic) change);
+        };
     }
 
     private Outcome changeAccess(AccessChange change) {

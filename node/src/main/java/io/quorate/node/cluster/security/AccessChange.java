@@ -14,6 +14,24 @@ import java.util.stream.Stream;
  * and supplies salts, hashes and times, so that every node applies the change in the same way.
  */
 public sealed interface AccessChange {
+    /** One for each record. A switch expression over it without a default does not compile while it lacks a kind. */
+    enum Kind {
+        ONCE,
+        BOOTSTRAP,
+        SET_MODE,
+        CREATE_USER,
+        ALTER_USER,
+        SET_PASSWORD,
+        DELETE_USER,
+        CREATE_TOKEN,
+        REVOKE_TOKEN,
+        ADD_RULES,
+        REMOVE_RULES,
+        SET_QUOTA
+    }
+
+    Kind kind();
+
     /** Returns the change that a {@link Once} carries, or else this one. */
     default AccessChange unwrapped() {
         return this instanceof Once once ? once.change() : this;
@@ -24,20 +42,40 @@ public sealed interface AccessChange {
      *
      * @param key the same for all copies, and for no other request
      */
-    record Once(String key, AccessChange change) implements AccessChange {}
+    record Once(String key, AccessChange change) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.ONCE;
+        }
+    }
 
     /**
      * Creates the first administrator. It does nothing if the cluster has ever had a user.
      *
      * @param closes whether it also switches security on
      */
-    record Bootstrap(String user, Scram password, boolean closes) implements AccessChange {}
+    record Bootstrap(String user, Scram password, boolean closes) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.BOOTSTRAP;
+        }
+    }
 
     /** @param by the user who asks; empty without a login */
-    record SetMode(SecurityMode mode, String by) implements AccessChange {}
+    record SetMode(SecurityMode mode, String by) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.SET_MODE;
+        }
+    }
 
     record CreateUser(String user, boolean administrator, Optional<Scram> password, List<String> sans)
             implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.CREATE_USER;
+        }
+
         User withId(long id) {
             return new User(
                     user,
@@ -58,6 +96,11 @@ public sealed interface AccessChange {
             List<String> removeSans,
             OptionalInt keepPasswords)
             implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.ALTER_USER;
+        }
+
         User applyTo(User before) {
             Stream<String> keptSans = before.sans().stream().filter(san -> !removeSans.contains(san));
             return new User(
@@ -73,6 +116,11 @@ public sealed interface AccessChange {
     }
 
     record SetPassword(String user, Scram password, boolean keepPrevious) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.SET_PASSWORD;
+        }
+
         User applyTo(User before) {
             List<Scram> passwords = new ArrayList<>(keepPrevious ? before.passwords() : List.of());
             passwords.add(0, password);
@@ -80,16 +128,41 @@ public sealed interface AccessChange {
         }
     }
 
-    record DeleteUser(String user) implements AccessChange {}
+    record DeleteUser(String user) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.DELETE_USER;
+        }
+    }
 
     /** If a limit is reached, it first drops the tokens that had expired when this one was created. */
-    record CreateToken(Token token) implements AccessChange {}
+    record CreateToken(Token token) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.CREATE_TOKEN;
+        }
+    }
 
-    record RevokeToken(String id) implements AccessChange {}
+    record RevokeToken(String id) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.REVOKE_TOKEN;
+        }
+    }
 
-    record AddRules(List<Rule> rules) implements AccessChange {}
+    record AddRules(List<Rule> rules) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.ADD_RULES;
+        }
+    }
 
-    record RemoveRules(List<Rule> rules) implements AccessChange {}
+    record RemoveRules(List<Rule> rules) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.REMOVE_RULES;
+        }
+    }
 
     /** An empty limit stays as it is, and 0 removes a limit. */
     record SetQuota(
@@ -99,6 +172,11 @@ public sealed interface AccessChange {
             OptionalLong requestsPerSecond,
             OptionalLong connections)
             implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.SET_QUOTA;
+        }
+
         Quota applyTo(Quota quota) {
             return new Quota(
                     writeBytesPerSecond.orElse(quota.writeBytesPerSecond()),

@@ -26,40 +26,41 @@ public final class AccessCodec {
     private AccessCodec() {}
 
     public static AccessCommand encode(AccessChange change) {
-        if (change instanceof AccessChange.Once once) {
-            return encode(once.change()).toBuilder().setRequestKey(once.key()).build();
-        }
+        return command(change).build();
+    }
+
+    private static AccessCommand.Builder command(AccessChange change) {
         AccessCommand.Builder command = AccessCommand.newBuilder();
-        if (change instanceof AccessChange.Bootstrap first) {
-            command.getBootstrapBuilder()
-                    .setUser(first.user())
-                    .setPassword(encode(first.password()))
-                    .setCloses(first.closes());
-        } else if (change instanceof AccessChange.SetMode set) {
-            command.getSetModeBuilder().setMode(toProto(set.mode())).setBy(set.by());
-        } else if (change instanceof AccessChange.CreateUser create) {
-            command.setCreateUser(encode(create.withId(0)));
-        } else if (change instanceof AccessChange.AlterUser alter) {
-            command.setAlterUser(toProto(alter));
-        } else if (change instanceof AccessChange.SetPassword set) {
-            command.getSetPasswordBuilder()
-                    .setUser(set.user())
-                    .setPassword(encode(set.password()))
-                    .setKeepPrevious(set.keepPrevious());
-        } else if (change instanceof AccessChange.DeleteUser delete) {
-            command.setDeleteUser(delete.user());
-        } else if (change instanceof AccessChange.CreateToken create) {
-            command.setCreateToken(encode(create.token()));
-        } else if (change instanceof AccessChange.RevokeToken revoke) {
-            command.setRevokeToken(revoke.id());
-        } else if (change instanceof AccessChange.AddRules add) {
-            command.setAddRules(encode(add.rules()));
-        } else if (change instanceof AccessChange.RemoveRules remove) {
-            command.setRemoveRules(encode(remove.rules()));
-        } else {
-            command.setSetQuota(toProto((AccessChange.SetQuota) change));
-        }
-        return command.build();
+        return switch (change.kind()) {
+            case ONCE -> command(change.unwrapped()).setRequestKey(((AccessChange.Once) change).key());
+            case BOOTSTRAP -> {
+                AccessChange.Bootstrap first = (AccessChange.Bootstrap) change;
+                yield command.setBootstrap(BootstrapCommand.newBuilder()
+                        .setUser(first.user())
+                        .setPassword(encode(first.password()))
+                        .setCloses(first.closes()));
+            }
+            case SET_MODE -> {
+                AccessChange.SetMode set = (AccessChange.SetMode) change;
+                command.getSetModeBuilder().setMode(toProto(set.mode())).setBy(set.by());
+                yield command;
+            }
+            case CREATE_USER -> command.setCreateUser(encode(((AccessChange.CreateUser) change).withId(0)));
+            case ALTER_USER -> command.setAlterUser(toProto((AccessChange.AlterUser) change));
+            case SET_PASSWORD -> {
+                AccessChange.SetPassword set = (AccessChange.SetPassword) change;
+                yield command.setSetPassword(SetPasswordCommand.newBuilder()
+                        .setUser(set.user())
+                        .setPassword(encode(set.password()))
+                        .setKeepPrevious(set.keepPrevious()));
+            }
+            case DELETE_USER -> command.setDeleteUser(((AccessChange.DeleteUser) change).user());
+            case CREATE_TOKEN -> command.setCreateToken(encode(((AccessChange.CreateToken) change).token()));
+            case REVOKE_TOKEN -> command.setRevokeToken(((AccessChange.RevokeToken) change).id());
+            case ADD_RULES -> command.setAddRules(encode(((AccessChange.AddRules) change).rules()));
+            case REMOVE_RULES -> command.setRemoveRules(encode(((AccessChange.RemoveRules) change).rules()));
+            case SET_QUOTA -> command.setSetQuota(toProto((AccessChange.SetQuota) change));
+        };
     }
 
     public static AccessChange decode(AccessCommand command) {

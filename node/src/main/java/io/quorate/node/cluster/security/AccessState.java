@@ -164,12 +164,11 @@ public final class AccessState {
 
     /** Applies a committed change, and returns how many things it has changed. Only the registry calls this. */
     public Result<Integer> apply(AccessChange change) {
-        if (change instanceof AccessChange.Once once) {
-            Done earlier = requests.get(once.key());
-            return earlier != null ? changed(earlier.things()) : remember(once.key(), apply(once.change()));
-        }
         Result<Integer> result = dispatch(change);
-        if (result instanceof Result.Ok<Integer> changed && changed.value() > 0) {
+        // The change inside a Once has counted already.
+        if (change.kind() != AccessChange.Kind.ONCE
+                && result instanceof Result.Ok<Integer> changed
+                && changed.value() > 0) {
             revision++;
         }
         return result;
@@ -187,38 +186,42 @@ public final class AccessState {
     }
 
     private Result<Integer> dispatch(AccessChange change) {
-        if (change instanceof AccessChange.Bootstrap first) {
-            return bootstrap(first);
-        }
-        if (change instanceof AccessChange.SetMode set) {
-            return setMode(set);
-        }
-        if (change instanceof AccessChange.CreateUser create) {
-            return create(create);
-        }
-        if (change instanceof AccessChange.AlterUser alter) {
-            return users.find(alter.user()).flatMap(user -> alter(user, alter.applyTo(user)));
-        }
-        if (change instanceof AccessChange.SetPassword set) {
-            return users.find(set.user()).flatMap(user -> setPassword(user, set));
-        }
-        if (change instanceof AccessChange.DeleteUser delete) {
-            return user(delete.user()).map(this::delete).orElse(changed(0));
-        }
-        if (change instanceof AccessChange.CreateToken create) {
-            return users.find(create.token().user()).flatMap(user -> createToken(user, create.token()));
-        }
-        if (change instanceof AccessChange.RevokeToken revoke) {
-            return changed(tokens.remove(revoke.id()) ? 1 : 0);
-        }
-        if (change instanceof AccessChange.AddRules add) {
-            return findPrincipals(add.rules().stream().map(Rule::principal)).flatMap(found -> add(add.rules()));
-        }
-        if (change instanceof AccessChange.RemoveRules remove) {
-            return remove(remove.rules());
-        }
-        AccessChange.SetQuota set = (AccessChange.SetQuota) change;
-        return findPrincipals(Stream.of(set.principal())).flatMap(found -> setQuota(set));
+        return switch (change.kind()) {
+            case ONCE -> {
+                AccessChange.Once once = (AccessChange.Once) change;
+                Done earlier = requests.get(once.key());
+                yield earlier != null ? changed(earlier.things()) : remember(once.key(), apply(once.change()));
+            }
+            case BOOTSTRAP -> bootstrap((AccessChange.Bootstrap) change);
+            case SET_MODE -> setMode((AccessChange.SetMode) change);
+            case CREATE_USER -> create((AccessChange.CreateUser) change);
+            case ALTER_USER -> {
+                AccessChange.AlterUser alter = (AccessChange.AlterUser) change;
+                yield users.find(alter.user()).flatMap(user -> alter(user, alter.applyTo(user)));
+            }
+            case SET_PASSWORD -> {
+                AccessChange.SetPassword set = (AccessChange.SetPassword) change;
+                yield users.find(set.user()).flatMap(user -> setPassword(user, set));
+            }
+            case DELETE_USER ->
+                user(((AccessChange.DeleteUser) change).user())
+                        .map(this::delete)
+                        .orElse(changed(0));
+            case CREATE_TOKEN -> {
+                Token token = ((AccessChange.CreateToken) change).token();
+                yield users.find(token.user()).flatMap(user -> createToken(user, token));
+            }
+            case REVOKE_TOKEN -> changed(tokens.remove(((AccessChange.RevokeToken) change).id()) ? 1 : 0);
+            case ADD_RULES -> {
+                List<Rule> added = ((AccessChange.AddRules) change).rules();
+                yield findPrincipals(added.stream().map(Rule::principal)).flatMap(found -> add(added));
+            }
+            case REMOVE_RULES -> remove(((AccessChange.RemoveRules) change).rules());
+            case SET_QUOTA -> {
+                AccessChange.SetQuota set = (AccessChange.SetQuota) change;
+                yield findPrincipals(Stream.of(set.principal())).flatMap(found -> setQuota(set));
+            }
+        };
     }
 
     private Result<List<User>> findPrincipals(Stream<String> names) {

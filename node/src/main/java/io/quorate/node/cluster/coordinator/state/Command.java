@@ -9,6 +9,28 @@ import java.util.List;
  * their way. So a command names what it presumes, and the state machine checks that again.
  */
 public sealed interface Command {
+    /** One for each record. A switch expression over it without a default does not compile while it lacks a kind. */
+    enum Kind {
+        JOIN,
+        RESTATE,
+        RETAIN,
+        LEAVE,
+        ASSIGN,
+        RELEASE,
+        FORGET,
+        COMMIT,
+        RESET,
+        DELETE_OFFSETS,
+        DELETE,
+        EXPIRE,
+        TOUCH,
+        CLASSIC_JOIN,
+        CLASSIC_BEGIN,
+        CLASSIC_SYNC
+    }
+
+    Kind kind();
+
     String group();
 
     /**
@@ -17,16 +39,31 @@ public sealed interface Command {
      * @param formerIds unless empty, presumes that no member but these has the instance id
      */
     record Join(String group, Member.Profile member, List<String> formerIds) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.JOIN;
+        }
+
         public Join(String group, Member.Profile member) {
             this(group, member, List.of());
         }
     }
 
     /** Sets a group to the leader's state of it, in the format of a snapshot. */
-    record Restate(String group, Payload state) implements Command {}
+    record Restate(String group, Payload state) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.RESTATE;
+        }
+    }
 
     /** Drops the groups that the leader does not have, and sets the highest generation of a deleted group. */
     record Retain(List<String> groups, long retiredGeneration) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.RETAIN;
+        }
+
         @Override
         public String group() {
             return "";
@@ -38,7 +75,12 @@ public sealed interface Command {
      *
      * @param joinedIn presumes {@link Member#joinedIn}; 0 matches any
      */
-    record Leave(String group, String member, long joinedIn, Cause cause) implements Command {}
+    record Leave(String group, String member, long joinedIn, Cause cause) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.LEAVE;
+        }
+    }
 
     /** The log stores the position of a constant, so new ones go to the end. */
     enum Cause {
@@ -52,7 +94,12 @@ public sealed interface Command {
     }
 
     /** Gives free partitions to members, and tells the owners of others to give them up. Presumes the generation. */
-    record Assign(String group, long generation, List<Grant> grants, List<Long> revoked) implements Command {}
+    record Assign(String group, long generation, List<Grant> grants, List<Long> revoked) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.ASSIGN;
+        }
+    }
 
     record Grant(long partition, String member) {}
 
@@ -61,10 +108,20 @@ public sealed interface Command {
      *
      * @param seenGeneration the newest generation that the member knew; later revocations are not meant
      */
-    record Release(String group, String member, long seenGeneration, List<Long> partitions) implements Command {}
+    record Release(String group, String member, long seenGeneration, List<Long> partitions) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.RELEASE;
+        }
+    }
 
     /** Drops the owners and offsets of deleted partitions. */
-    record Forget(String group, List<Long> partitions) implements Command {}
+    record Forget(String group, List<Long> partitions) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.FORGET;
+        }
+    }
 
     /**
      * Stores offsets.
@@ -72,7 +129,12 @@ public sealed interface Command {
      * @param member empty presumes that the group has no members
      * @param sequence orders the commits within a generation; with 0, offsets only rise
      */
-    record Commit(String group, String member, long sequence, List<NewOffset> offsets) implements Command {}
+    record Commit(String group, String member, long sequence, List<NewOffset> offsets) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.COMMIT;
+        }
+    }
 
     /** @param generation presumed: that of the ownership in a managed group, otherwise that of the group */
     record NewOffset(long partition, long offset, long generation, String text) {}
@@ -83,6 +145,11 @@ public sealed interface Command {
      * @param topics those of the offsets; presumes that no member reads them. Empty presumes that there are no members.
      */
     record Reset(String group, List<NewOffset> offsets, List<String> topics) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.RESET;
+        }
+
         public Reset(String group, List<NewOffset> offsets) {
             this(group, offsets, List.of());
         }
@@ -93,17 +160,36 @@ public sealed interface Command {
      *
      * @param generation presumed; 0 matches any
      */
-    record DeleteOffsets(String group, long generation, List<String> topics, List<Long> partitions)
-            implements Command {}
+    record DeleteOffsets(String group, long generation, List<String> topics, List<Long> partitions) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.DELETE_OFFSETS;
+        }
+    }
 
     /** @param generation presumed; 0 matches any */
-    record Delete(String group, long generation) implements Command {}
+    record Delete(String group, long generation) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.DELETE;
+        }
+    }
 
     /** Deletes a group. Presumes that it has no members, and was last used at this time. */
-    record Expire(String group, long usedMillis) implements Command {}
+    record Expire(String group, long usedMillis) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.EXPIRE;
+        }
+    }
 
     /** Notes a use of the group, which puts off its expiry. */
-    record Touch(String group) implements Command {}
+    record Touch(String group) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.TOUCH;
+        }
+    }
 
     /**
      * Joins the next generation of a classic group. An id counts only from here on, so the group never waits for an id
@@ -113,13 +199,28 @@ public sealed interface Command {
      */
     record ClassicJoin(
             String group, Member.Profile member, boolean again, String protocolType, List<Round.Protocol> protocols)
-            implements Command {}
+            implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.CLASSIC_JOIN;
+        }
+    }
 
     /** Ends the patience with which a classic group waits for its first members. Presumes the generation. */
-    record ClassicBegin(String group, long generation) implements Command {}
+    record ClassicBegin(String group, long generation) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.CLASSIC_BEGIN;
+        }
+    }
 
     /** Stores the assignment of a classic group. Presumes the generation, and that the member leads it. */
-    record ClassicSync(String group, String member, long generation, List<Share> shares) implements Command {}
+    record ClassicSync(String group, String member, long generation, List<Share> shares) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.CLASSIC_SYNC;
+        }
+    }
 
     /** The assignment of one member. Only members read it. */
     record Share(String member, Payload assignment) {}

@@ -47,55 +47,73 @@ public final class CommandCodec {
     }
 
     public static Payload encode(Command command) {
-        FieldWriter out = new FieldWriter().text(command.group());
-        if (command instanceof Command.Commit commit) {
-            out.number(COMMIT).text(commit.member()).number(commit.sequence());
-            writeOffsets(out, commit.offsets());
-        } else if (command instanceof Command.Join join && join.formerIds().isEmpty()) {
-            writeProfile(out.number(JOIN), join.member());
-        } else if (command instanceof Command.Join join) {
-            writeProfile(out.number(REJOIN), join.member());
-            out.list(join.formerIds(), out::text);
-        } else if (command instanceof Command.Restate restate) {
-            out.number(RESTATE).bytes(restate.state());
-        } else if (command instanceof Command.Retain retain) {
-            out.number(RETAIN).list(retain.groups(), out::text).number(retain.retiredGeneration());
-        } else if (command instanceof Command.Leave leave) {
-            out.number(LEAVE).text(leave.member()).number(leave.joinedIn()).constant(leave.cause());
-        } else if (command instanceof Command.Assign assign) {
-            out.number(ASSIGN).number(assign.generation());
-            out.list(assign.grants(), grant -> out.number(grant.partition()).text(grant.member()));
-            out.list(assign.revoked(), out::number);
-        } else if (command instanceof Command.Release release) {
-            out.number(RELEASE).text(release.member()).number(release.seenGeneration());
-            out.list(release.partitions(), out::number);
-        } else if (command instanceof Command.Forget forget) {
-            out.number(FORGET).list(forget.partitions(), out::number);
-        } else if (command instanceof Command.Reset reset && reset.topics().isEmpty()) {
-            writeOffsets(out.number(RESET), reset.offsets());
-        } else if (command instanceof Command.Reset reset) {
-            writeOffsets(out.number(RESET_TOPICS), reset.offsets());
-            out.list(reset.topics(), out::text);
-        } else if (command instanceof Command.DeleteOffsets delete) {
-            out.number(DELETE_OFFSETS).number(delete.generation()).list(delete.topics(), out::text);
-            out.list(delete.partitions(), out::number);
-        } else if (command instanceof Command.Delete delete) {
-            out.number(DELETE).number(delete.generation());
-        } else if (command instanceof Command.Expire expire) {
-            out.number(EXPIRE).number(expire.usedMillis());
-        } else if (command instanceof Command.Touch) {
-            out.number(TOUCH);
-        } else if (command instanceof Command.ClassicJoin join) {
-            writeProfile(out.number(CLASSIC_JOIN), join.member());
-            writeProtocols(out.flag(join.again()).text(join.protocolType()), join.protocols());
-        } else if (command instanceof Command.ClassicBegin begin) {
-            out.number(CLASSIC_BEGIN).number(begin.generation());
-        } else {
-            Command.ClassicSync sync = (Command.ClassicSync) command;
-            out.number(CLASSIC_SYNC).text(sync.member()).number(sync.generation());
-            out.list(sync.shares(), share -> out.text(share.member()).bytes(share.assignment()));
-        }
-        return out.toPayload();
+        return write(new FieldWriter().text(command.group()), command).toPayload();
+    }
+
+    private static FieldWriter write(FieldWriter out, Command command) {
+        return switch (command.kind()) {
+            case COMMIT -> {
+                Command.Commit commit = (Command.Commit) command;
+                yield writeOffsets(
+                        out.number(COMMIT).text(commit.member()).number(commit.sequence()), commit.offsets());
+            }
+            case JOIN -> {
+                Command.Join join = (Command.Join) command;
+                yield join.formerIds().isEmpty()
+                        ? writeProfile(out.number(JOIN), join.member())
+                        : writeProfile(out.number(REJOIN), join.member()).list(join.formerIds(), out::text);
+            }
+            case RESTATE -> out.number(RESTATE).bytes(((Command.Restate) command).state());
+            case RETAIN -> {
+                Command.Retain retain = (Command.Retain) command;
+                yield out.number(RETAIN).list(retain.groups(), out::text).number(retain.retiredGeneration());
+            }
+            case LEAVE -> {
+                Command.Leave leave = (Command.Leave) command;
+                yield out.number(LEAVE)
+                        .text(leave.member())
+                        .number(leave.joinedIn())
+                        .constant(leave.cause());
+            }
+            case ASSIGN -> {
+                Command.Assign assign = (Command.Assign) command;
+                out.number(ASSIGN).number(assign.generation());
+                out.list(assign.grants(), grant -> out.number(grant.partition()).text(grant.member()));
+                yield out.list(assign.revoked(), out::number);
+            }
+            case RELEASE -> {
+                Command.Release release = (Command.Release) command;
+                out.number(RELEASE).text(release.member()).number(release.seenGeneration());
+                yield out.list(release.partitions(), out::number);
+            }
+            case FORGET -> out.number(FORGET).list(((Command.Forget) command).partitions(), out::number);
+            case RESET -> {
+                Command.Reset reset = (Command.Reset) command;
+                yield reset.topics().isEmpty()
+                        ? writeOffsets(out.number(RESET), reset.offsets())
+                        : writeOffsets(out.number(RESET_TOPICS), reset.offsets())
+                                .list(reset.topics(), out::text);
+            }
+            case DELETE_OFFSETS -> {
+                Command.DeleteOffsets delete = (Command.DeleteOffsets) command;
+                out.number(DELETE_OFFSETS).number(delete.generation()).list(delete.topics(), out::text);
+                yield out.list(delete.partitions(), out::number);
+            }
+            case DELETE -> out.number(DELETE).number(((Command.Delete) command).generation());
+            case EXPIRE -> out.number(EXPIRE).number(((Command.Expire) command).usedMillis());
+            case TOUCH -> out.number(TOUCH);
+            case CLASSIC_JOIN -> {
+                Command.ClassicJoin join = (Command.ClassicJoin) command;
+                writeProfile(out.number(CLASSIC_JOIN), join.member());
+                yield writeProtocols(out.flag(join.again()).text(join.protocolType()), join.protocols());
+            }
+            case CLASSIC_BEGIN -> out.number(CLASSIC_BEGIN).number(((Command.ClassicBegin) command).generation());
+            case CLASSIC_SYNC -> {
+                Command.ClassicSync sync = (Command.ClassicSync) command;
+                out.number(CLASSIC_SYNC).text(sync.member()).number(sync.generation());
+                yield out.list(sync.shares(), share -> out.text(share.member()).bytes(share.assignment()));
+            }
+        };
     }
 
     static Batch decode(Payload entry) {
@@ -141,8 +159,8 @@ public final class CommandCodec {
         };
     }
 
-    private static void writeOffsets(FieldWriter out, List<Command.NewOffset> offsets) {
-        out.list(offsets, offset -> out.number(offset.partition())
+    private static FieldWriter writeOffsets(FieldWriter out, List<Command.NewOffset> offsets) {
+        return out.list(offsets, offset -> out.number(offset.partition())
                 .number(offset.offset())
                 .number(offset.generation())
                 .text(offset.text()));
@@ -152,17 +170,17 @@ public final class CommandCodec {
         return in.list(() -> new Command.NewOffset(in.number(), in.number(), in.number(), in.text()));
     }
 
-    static void writeProfile(FieldWriter out, Member.Profile member) {
+    static FieldWriter writeProfile(FieldWriter out, Member.Profile member) {
         out.text(member.id()).text(member.instanceId()).text(member.client()).list(member.topics(), out::text);
-        out.number(member.sessionMillis()).number(member.releaseMillis());
+        return out.number(member.sessionMillis()).number(member.releaseMillis());
     }
 
     static Member.Profile readProfile(FieldReader in) {
         return new Member.Profile(in.text(), in.text(), in.text(), in.list(in::text), in.integer(), in.integer());
     }
 
-    static void writeProtocols(FieldWriter out, List<Round.Protocol> protocols) {
-        out.list(protocols, protocol -> out.text(protocol.name()).bytes(protocol.metadata()));
+    static FieldWriter writeProtocols(FieldWriter out, List<Round.Protocol> protocols) {
+        return out.list(protocols, protocol -> out.text(protocol.name()).bytes(protocol.metadata()));
     }
 
     static List<Round.Protocol> readProtocols(FieldReader in) {

@@ -136,10 +136,22 @@ public final class GroupStateMachine implements StateMachine {
         if (command instanceof Command.Commit commit && !commit.member().isEmpty()) {
             return Optional.of(GroupRefusals.unknownMember(commit.group(), commit.member()));
         }
-        boolean creates = command instanceof Command.Join
-                || command instanceof Command.ClassicJoin
-                || command instanceof Command.Commit
-                || command instanceof Command.Reset;
+        boolean creates =
+                switch (command.kind()) {
+                    case JOIN, CLASSIC_JOIN, COMMIT, RESET -> true;
+                    case RESTATE,
+                            RETAIN,
+                            LEAVE,
+                            ASSIGN,
+                            RELEASE,
+                            FORGET,
+                            DELETE_OFFSETS,
+                            DELETE,
+                            EXPIRE,
+                            TOUCH,
+                            CLASSIC_BEGIN,
+                            CLASSIC_SYNC -> false;
+                };
         if (!creates) {
             return Optional.of(GroupRefusals.unknownGroup(command.group()));
         }
@@ -150,39 +162,37 @@ public final class GroupStateMachine implements StateMachine {
 
     /** A refused command changes nothing. */
     private Result<Effect> change(Group group, Command command, long timeMillis) {
-        if (command instanceof Command.Commit commit) {
-            return OffsetRules.commit(group, commit, timeMillis);
-        } else if (command instanceof Command.Reset reset) {
-            return OffsetRules.reset(group, reset, timeMillis);
-        } else if (command instanceof Command.DeleteOffsets delete) {
-            return OffsetRules.delete(group, delete);
-        } else if (command instanceof Command.Join join) {
-            return ManagedRules.join(group, join.member(), join.formerIds());
-        } else if (command instanceof Command.Assign assign) {
-            return ManagedRules.assign(group, assign);
-        } else if (command instanceof Command.Release release) {
-            return ManagedRules.release(group, release);
-        } else if (command instanceof Command.ClassicJoin join) {
-            return ClassicRules.join(group, join);
-        } else if (command instanceof Command.ClassicBegin begin) {
-            return ClassicRules.begin(group, begin);
-        } else if (command instanceof Command.ClassicSync sync) {
-            return ClassicRules.sync(group, sync);
-        } else if (command instanceof Command.Leave leave) {
-            return leave(group, leave);
-        } else if (command instanceof Command.Forget forget) {
-            return forget(group, forget.partitions());
-        } else if (command instanceof Command.Delete delete) {
-            return delete.generation() == 0 || delete.generation() == group.generation
-                    ? delete(group)
-                    : new Result.Refused<>(GroupRefusals.otherGeneration(group, delete.generation()));
-        } else if (command instanceof Command.Expire expire) {
-            return expire.usedMillis() == group.usedMillis
-                    ? delete(group)
-                    : new Result.Refused<>(GroupRefusals.overtaken(group));
-        }
-        // A Touch changes only the time of use.
-        return Effect.unchanged(group);
+        return switch (command.kind()) {
+            case COMMIT -> OffsetRules.commit(group, (Command.Commit) command, timeMillis);
+            case RESET -> OffsetRules.reset(group, (Command.Reset) command, timeMillis);
+            case DELETE_OFFSETS -> OffsetRules.delete(group, (Command.DeleteOffsets) command);
+            case JOIN -> {
+                Command.Join join = (Command.Join) command;
+                yield ManagedRules.join(group, join.member(), join.formerIds());
+            }
+            case ASSIGN -> ManagedRules.assign(group, (Command.Assign) command);
+            case RELEASE -> ManagedRules.release(group, (Command.Release) command);
+            case CLASSIC_JOIN -> ClassicRules.join(group, (Command.ClassicJoin) command);
+            case CLASSIC_BEGIN -> ClassicRules.begin(group, (Command.ClassicBegin) command);
+            case CLASSIC_SYNC -> ClassicRules.sync(group, (Command.ClassicSync) command);
+            case LEAVE -> leave(group, (Command.Leave) command);
+            case FORGET -> forget(group, ((Command.Forget) command).partitions());
+            case DELETE -> {
+                long presumed = ((Command.Delete) command).generation();
+                yield presumed == 0 || presumed == group.generation
+                        ? delete(group)
+                        : new Result.Refused<>(GroupRefusals.otherGeneration(group, presumed));
+            }
+            case EXPIRE -> {
+                Command.Expire expire = (Command.Expire) command;
+                yield expire.usedMillis() == group.usedMillis
+                        ? delete(group)
+                        : new Result.Refused<>(GroupRefusals.overtaken(group));
+            }
+            // A Touch changes only the time of use.
+            case TOUCH -> Effect.unchanged(group);
+            case RETAIN, RESTATE -> throw new IllegalStateException(command.kind() + " needs no group");
+        };
     }
 
     private static Result<Effect> leave(Group group, Command.Leave leave) {
