@@ -4,6 +4,7 @@ package io.quorate.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -310,6 +311,18 @@ class AdminTest {
         assertEquals(QuorateException.Outcome.NOT_APPLIED, change.outcome());
         assertTrue(
                 creation.getMessage().contains("retention.ms: the topic exists without them"), creation.getMessage());
+    }
+
+    @Test
+    @DisplayName("sends each attempt at a change of nodes with the same id, and the next change with another")
+    void changeOfNodes() {
+        refuseOnAll("LEADERSHIP_LOST", "the change may or may not have been made", 1);
+
+        String id = client.admin().readmitNode(3);
+
+        assertTrue(cluster.count("ChangeCluster") > 1);
+        assertEquals(cluster.count("ChangeCluster"), cluster.count("ChangeCluster " + id + "@"));
+        assertNotEquals(id, client.admin().readmitNode(3));
     }
 
     @Test

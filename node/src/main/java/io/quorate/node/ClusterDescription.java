@@ -11,7 +11,6 @@ import io.quorate.node.cluster.metadata.Leaders;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.NodeRecord;
-import io.quorate.node.cluster.metadata.OnlyCopies;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.security.AuditEvent;
@@ -143,7 +142,8 @@ final class ClusterDescription {
         }
         return absences.apply(node)
                 .filter(absence -> peers.isUp(node))
-                .map(absence -> absence.trouble(node.value(), OnlyCopies.on(node, metadata.registry())))
+                .map(absence ->
+                        absence.trouble(node.value(), metadata.registry().onlyCopiesOn(node)))
                 .orElse("");
     }
 

@@ -19,6 +19,8 @@ import io.quorate.v1.AlterTopicRequest;
 import io.quorate.v1.AlterTopicResponse;
 import io.quorate.v1.AppendSessionRequest;
 import io.quorate.v1.AppendSessionResponse;
+import io.quorate.v1.ChangeClusterRequest;
+import io.quorate.v1.ChangeClusterResponse;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.Consistency;
 import io.quorate.v1.CreateTopicRequest;
@@ -229,6 +231,17 @@ public final class FakeNode {
     }
 
     private final class Clusters extends ClusterServiceGrpc.ClusterServiceImplBase {
+        @Override
+        public void changeCluster(ChangeClusterRequest request, StreamObserver<ChangeClusterResponse> responses) {
+            if (!refused("ChangeCluster " + request.getRequestId(), responses)) {
+                answer(
+                        responses,
+                        ChangeClusterResponse.newBuilder()
+                                .setMessage(request.getRequestId())
+                                .build());
+            }
+        }
+
         @Override
         public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> responses) {
             if (!refused("DescribeCluster", responses)) {

@@ -3,28 +3,78 @@ package io.quorate.node.api;
 
 import java.util.List;
 
-/** An operator's request to change nodes or placements. Every request is safe to repeat. */
+/** An operator's request to change nodes or placements.  */
 public sealed interface ClusterChange {
+    /** One for each record. A switch expression over it without a default does not compile while it lacks a kind. */
+    enum Kind {
+        ONCE,
+        ADD_NODE,
+        REMOVE_NODE,
+        READMIT_NODE,
+        REPLACE_NODE,
+        MOVE_PARTITION,
+        REBALANCE
+    }
+
+    Kind kind();
+
+    /**
+     * A request that its client may send several times. A later copy changes nothing, and gets the first one's answer.
+     *
+     * @param key the same for all copies, and for no other request
+     */
+    record Once(String key, ClusterChange change) implements ClusterChange {
+        @Override
+        public Kind kind() {
+            return Kind.ONCE;
+        }
+    }
+
     /**
      * Allows a new node to join.
      *
      * @param peerAddress where peers reach the node, host:port; already validated
      */
-    record AddNode(int nodeId, String peerAddress) implements ClusterChange {}
+    record AddNode(int nodeId, String peerAddress) implements ClusterChange {
+        @Override
+        public Kind kind() {
+            return Kind.ADD_NODE;
+        }
+    }
 
     /** Moves a node's replicas to other nodes, then removes it. */
-    record RemoveNode(int nodeId) implements ClusterChange {}
+    record RemoveNode(int nodeId) implements ClusterChange {
+        @Override
+        public Kind kind() {
+            return Kind.REMOVE_NODE;
+        }
+    }
 
     /** Admits a node that has lost its disk, as a new member. */
-    record ReadmitNode(int nodeId) implements ClusterChange {}
+    record ReadmitNode(int nodeId) implements ClusterChange {
+        @Override
+        public Kind kind() {
+            return Kind.READMIT_NODE;
+        }
+    }
 
     /**
      * Like {@link RemoveNode}, but each replica moves to node {@code by} unless that node has the partition already.
      */
-    record ReplaceNode(int nodeId, int by) implements ClusterChange {}
+    record ReplaceNode(int nodeId, int by) implements ClusterChange {
+        @Override
+        public Kind kind() {
+            return Kind.REPLACE_NODE;
+        }
+    }
 
     /** @param nodeIds the new nodes; the first is the preferred leader */
     record MovePartition(String topic, int partition, List<Integer> nodeIds) implements ClusterChange {
+        @Override
+        public Kind kind() {
+            return Kind.MOVE_PARTITION;
+        }
+
         public MovePartition {
             nodeIds = List.copyOf(nodeIds);
         }
@@ -35,7 +85,12 @@ public sealed interface ClusterChange {
      *
      * @param dryRun whether to only list the moves
      */
-    record Rebalance(boolean dryRun) implements ClusterChange {}
+    record Rebalance(boolean dryRun) implements ClusterChange {
+        @Override
+        public Kind kind() {
+            return Kind.REBALANCE;
+        }
+    }
 
     /**
      * The change has started or was already done. {@link ClusterView} shows its progress.

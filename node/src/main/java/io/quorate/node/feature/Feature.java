@@ -50,6 +50,12 @@ public enum Feature {
     /** The registry stores further topic settings by name. A setting of a later release names a later feature. */
     TOPIC_SETTINGS(2),
 
+    /** The registry refuses a change that leaves too few nodes for the replicas. */
+    ENOUGH_NODES(2),
+
+    /** The registry remembers the latest changes of nodes and placements that operators have asked for. */
+    REPEATABLE_CLUSTER_CHANGES(2),
+
     /** The number of a topic's replicas can change. */
     REPLICA_COUNT(2);
 

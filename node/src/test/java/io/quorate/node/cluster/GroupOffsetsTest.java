@@ -286,7 +286,7 @@ class GroupOffsetsTest {
         return group.ask((api, answer) -> api.deleteOffsets("billing", List.of(topic), 0, answer));
     }
 
-    private static PeerMessage atLevelOne(PeerMessage.Status status) {
+    static PeerMessage atLevelOne(PeerMessage.Status status) {
         return new PeerMessage.Status(
                 status.clientAddress(),
                 status.incarnation(),

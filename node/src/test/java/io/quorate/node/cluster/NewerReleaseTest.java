@@ -47,7 +47,7 @@ class NewerReleaseTest {
                         : message);
     }
 
-    private static PeerMessage.ForGroup withCommands(PeerMessage.ForGroup message, Payload command) {
+    static PeerMessage.ForGroup withCommands(PeerMessage.ForGroup message, Payload command) {
         AppendRequest append = (AppendRequest) message.message();
         return new PeerMessage.ForGroup(
                 message.groupId(),

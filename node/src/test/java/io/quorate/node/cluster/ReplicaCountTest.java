@@ -11,8 +11,15 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.VirtualCluster.Answer;
+import io.quorate.node.cluster.metadata.Change;
+import io.quorate.node.cluster.metadata.MetadataCodec;
+import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.Payload;
+import io.quorate.raft.message.AppendRequest;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -200,13 +207,30 @@ class ReplicaCountTest {
     @Test
     @DisplayName("stays for the internal topic while all nodes are leaving, and follows when a node is added")
     void allNodesLeave() {
-        VirtualCluster cluster = atLatestLevel(2);
+        VirtualCluster cluster = new VirtualCluster(2);
+        AtomicReference<Payload> forged = new AtomicReference<>();
+        cluster.network().speak((from, to, message) -> {
+            if (message instanceof PeerMessage.ForGroup sent
+                    && sent.message() instanceof AppendRequest
+                    && forged.get() != null) {
+                return NewerReleaseTest.withCommands(sent, forged.get());
+            }
+            return message instanceof PeerMessage.Status status ? GroupOffsetsTest.atLevelOne(status) : message;
+        });
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
         new VirtualGroup(cluster, "g").location();
-        // Each removal is checked before the other is applied, so neither is refused as that of the last node.
-        for (int node : List.of(1, 2)) {
-            cluster.metadataLeader().api().changeCluster(new ClusterChange.RemoveNode(node), answer -> {});
-        }
         cluster.run(2_000);
+        // Only the leader of an older release lets the last node leave. So the follower is told of its own removal
+        // behind the leader's back, and is alone after the leader has left too.
+        int leader = cluster.metadataLeader().id().value();
+        forged.set(MetadataCodec.encode(new MetadataCodec.Command(
+                0, new Change.ChangeNodeState(new NodeId(3 - leader), NodeRecord.State.LEAVING))));
+        cluster.change(new ClusterChange.AddNode(9, "unused:75")).value();
+        forged.set(null);
+        cluster.change(new ClusterChange.RemoveNode(leader)).value();
+        cluster.run(4_000);
+        cluster.network().speak((from, to, message) -> message);
 
         cluster.join(3);
 

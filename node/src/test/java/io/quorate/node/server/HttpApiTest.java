@@ -2,6 +2,7 @@
 package io.quorate.node.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -10,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.config.NodeConfigLoader;
 import io.quorate.node.server.HttpUser.Answer;
+import io.quorate.node.testing.Await;
 import io.quorate.node.testing.FreePorts;
 import java.io.IOException;
 import java.net.Socket;
@@ -305,6 +307,27 @@ class HttpApiTest {
                     bad);
         }
         http.ask("DELETE", "/v1/topics/set", "");
+    }
+
+    @Test
+    @DisplayName("applies a change of nodes with a request id only once, and refuses an id that is too short")
+    void requestId() throws Exception {
+        Await.until(
+                "feature level 2",
+                () -> assertDoesNotThrow(
+                                () -> Integer.parseInt(http.get("/v1/cluster").at("featureLevel")))
+                        >= 2);
+        String changes = "/v1/cluster/changes";
+        String add = "{'addNode':{'nodeId':9,'peerAddress':'127.0.0.1:1'},'requestId':'%s'}";
+        String remove = "{'removeNode':{'nodeId':9}}";
+        String first = http.post(changes, add.formatted("i".repeat(32))).at("message");
+        http.post(changes, remove);
+
+        assertEquals(first, http.post(changes, add.formatted("i".repeat(32))).at("message"));
+        assertEquals(
+                "node 9 has already been removed", http.post(changes, remove).at("message"));
+        assertEquals(
+                "400 INVALID_ARGUMENT", http.post(changes, add.formatted("i")).refusal());
     }
 
     @Test

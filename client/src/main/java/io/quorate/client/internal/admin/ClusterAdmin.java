@@ -48,6 +48,7 @@ import io.quorate.v1.TrimRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
@@ -254,7 +255,9 @@ public final class ClusterAdmin implements AsyncAdmin {
                 .thenApply(answer -> answer.response().getOffset());
     }
 
+    /** All attempts carry one id, so the cluster applies only one of them. */
     private CompletableFuture<ChangeClusterResponse> change(String what, ChangeClusterRequest.Builder request) {
+        request.setRequestId(UUID.randomUUID().toString());
         return MetadataRoute.change(cluster, what, ClusterServiceGrpc.getChangeClusterMethod(), request.build());
     }
 

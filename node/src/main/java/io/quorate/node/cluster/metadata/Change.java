@@ -10,6 +10,7 @@ import java.util.List;
 public sealed interface Change {
     /** One for each record. A switch expression over it without a default does not compile while it lacks a kind. */
     enum Kind {
+        ONCE,
         REGISTER_NODE,
         ADD_NODE,
         ADMIT_NODE,
@@ -24,6 +25,19 @@ public sealed interface Change {
     }
 
     Kind kind();
+
+    /**
+     * A change that its client may send several times. Only the first copy that is not refused counts.
+     *
+     * @param key the same for all copies, and for no other request
+     * @param answer what the client is told, also for later copies
+     */
+    record Once(String key, String answer, Change change) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.ONCE;
+        }
+    }
 
     /**
      * Records the addresses of a member.

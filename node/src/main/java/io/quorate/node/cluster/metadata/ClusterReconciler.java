@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
-import io.quorate.node.api.ClusterChange;
-import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.cluster.metadata.NodeRecord.State;
@@ -13,7 +11,6 @@ import io.quorate.raft.Membership;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -40,7 +37,6 @@ final class ClusterReconciler {
     static final int MAX_MOVES = 4;
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterReconciler.class);
-    private static final long BUSY_RETRY_MILLIS = 1_000;
 
     /** Proposes a change on this leader and reports its outcome. */
     interface Proposer extends BiConsumer<Change, Consumer<Outcome>> {}
@@ -124,7 +120,7 @@ final class ClusterReconciler {
         }
     }
 
-    private Collection<NodeId> nodesOfMembers() {
+    Collection<NodeId> nodesOfMembers() {
         TreeSet<NodeId> nodes = new TreeSet<>();
         replica.core().membership().voters().forEach(member -> nodes.add(MemberId.node(member)));
         registry.nodes().values().stream().filter(NodeRecord::isMember).forEach(record -> nodes.add(record.node()));
@@ -148,7 +144,7 @@ final class ClusterReconciler {
     }
 
     /** Returns a refusal if the node's release is too old for this cluster. */
-    private Optional<Refusal> whyTooOld(NodeId node) {
+    Optional<Refusal> whyTooOld(NodeId node) {
         int needed = underWay.stream()
                 .mapToInt(change -> change instanceof Change.RaiseFeatureLevel raise ? raise.level() : 0)
                 .reduce(registry.featureLevel(), Math::max);
@@ -228,7 +224,7 @@ final class ClusterReconciler {
     }
 
     private void resize(TopicState topic, int copies) {
-        // An internal topic gets 0 if removals that came at the same time have made all nodes leave.
+        // An internal topic gets 0 if an older release has let all nodes leave.
         if (copies == 0 || holders().stream().filter(peers::takesPart).count() < copies) {
             return;
         }
@@ -306,7 +302,7 @@ final class ClusterReconciler {
         return MAX_MOVES - moving - begun;
     }
 
-    private Balance balance() {
+    Balance balance() {
         return new Balance(holders(), registry.allPartitions());
     }
 
@@ -318,271 +314,16 @@ final class ClusterReconciler {
                 .toList();
     }
 
-    // ---- requests of operators
-
-    /** Starts an operator's change. Call it only on a leader that is up to date. */
-    void change(ClusterChange change, Consumer<Refusal> refused, Consumer<ClusterChange.Accepted> accepted) {
-        if (change instanceof ClusterChange.AddNode add) {
-            add(add, refused, accepted);
-        } else if (change instanceof ClusterChange.ReadmitNode readmit) {
-            readmit(readmit, refused, accepted);
-        } else if (change instanceof ClusterChange.RemoveNode remove) {
-            remove(remove.nodeId(), Optional.empty(), refused, accepted);
-        } else if (change instanceof ClusterChange.ReplaceNode replace) {
-            remove(replace.nodeId(), Optional.of(replace.by()), refused, accepted);
-        } else if (change instanceof ClusterChange.MovePartition move) {
-            move(move, refused, accepted);
-        } else {
-            rebalance((ClusterChange.Rebalance) change, accepted);
-        }
+    /** Moves the replicas of a leaving node to this one, where it can take them. */
+    void replace(NodeId node, NodeId successor) {
+        successors.put(node, successor);
     }
 
-    private void propose(
-            Change change, String done, Consumer<Refusal> refused, Consumer<ClusterChange.Accepted> accepted) {
-        proposer.accept(change, outcome -> {
-            if (outcome instanceof Outcome.Refused failed) {
-                refused.accept(failed.refusal());
-            } else {
-                accepted.accept(new ClusterChange.Accepted(done));
-                if (replica.isReadyLeader()) {
-                    run();
-                }
-            }
-        });
-    }
-
-    /** Refuses, and puts the node's id into the metadata as docs/reference/errors.md promises. */
-    private static void refuse(Consumer<Refusal> refused, Reason reason, int node, String message) {
-        refused.accept(Refusal.of(reason, message).with("node", node));
-    }
-
-    private static Optional<NodeId> nodeId(int value, Consumer<Refusal> refused) {
-        if (value < 1 || value > MemberId.MAX_NODE) {
-            refused.accept(
-                    Refusal.of(Reason.INVALID_ARGUMENT, "a node's id is 1 to " + MemberId.MAX_NODE + ", not " + value)
-                            .with("field", "node_id"));
-            return Optional.empty();
-        }
-        return Optional.of(new NodeId(value));
-    }
-
-    private void add(ClusterChange.AddNode add, Consumer<Refusal> refused, Consumer<ClusterChange.Accepted> accepted) {
-        Optional<NodeId> node = nodeId(add.nodeId(), refused);
-        if (node.isEmpty()) {
-            return;
-        }
-        if (registry.nodes().get(node.get()) == null && nodesOfMembers().contains(node.get())) {
-            refuse(
-                    refused,
-                    Reason.CHANGE_REFUSED,
-                    add.nodeId(),
-                    "node " + add.nodeId() + " is a member of the cluster already");
-            return;
-        }
-        propose(
-                new Change.AddNode(node.get(), add.peerAddress()),
-                "node " + add.nodeId() + " may join; start it with node.join on an empty directory, and add it to"
-                        + " cluster.nodes on the other nodes, so that they found no second cluster after a lost disk",
-                refused,
-                accepted);
-    }
-
-    private void readmit(
-            ClusterChange.ReadmitNode readmit, Consumer<Refusal> refused, Consumer<ClusterChange.Accepted> accepted) {
-        Optional<NodeId> node = nodeId(readmit.nodeId(), refused);
-        if (node.isEmpty()) {
-            return;
-        }
-        NodeRecord known = registry.nodes().get(node.get());
-        if (known == null && !nodesOfMembers().contains(node.get())) {
-            refused.accept(NodeTable.unknown(node.get()));
-            return;
-        }
-        List<String> onlyCopies = OnlyCopies.on(node.get(), registry);
-        Optional<Long> incarnation = asking.apply(node.get());
-        if (incarnation.isEmpty()) {
-            boolean isNeeded =
-                    nodesOfMembers().contains(node.get()) && nodesOfMembers().size() <= 2;
-            String advice = isNeeded
-                    ? "keep that directory, since the cluster has no majority without it"
-                    : "to make it a new member, "
-                            + DirectoryAdvice.startAnew(readmit.nodeId(), DirectoryAdvice.ITS_DIRECTORY)
-                            + DirectoryAdvice.onlyCopies(readmit.nodeId(), onlyCopies);
-            refuse(
-                    refused,
-                    Reason.CHANGE_REFUSED,
-                    readmit.nodeId(),
-                    "node " + readmit.nodeId() + " does not ask to be readmitted: it is down, or it still has its data"
-                            + " directory; " + advice);
-            return;
-        }
-        Optional<Refusal> tooOld = whyTooOld(node.get());
-        if (tooOld.isPresent()) {
-            refused.accept(tooOld.get());
-            return;
-        }
-        propose(
-                new Change.AdmitNode(node.get(), incarnation.get()),
-                "node " + readmit.nodeId() + " is a new member; its replicas are copied to it"
-                        + DirectoryAdvice.onlyCopiesOfAsker(readmit.nodeId(), onlyCopies),
-                refused,
-                accepted);
-    }
-
-    private void remove(
-            int nodeId, Optional<Integer> by, Consumer<Refusal> refused, Consumer<ClusterChange.Accepted> accepted) {
-        Optional<NodeId> node = nodeId(nodeId, refused);
-        if (node.isEmpty()) {
-            return;
-        }
-        NodeRecord known = registry.nodes().get(node.get());
-        if (known == null) {
-            refused.accept(NodeTable.unknown(node.get()));
-            return;
-        }
-        if (known.state() == State.REMOVED) {
-            accepted.accept(new ClusterChange.Accepted("node " + nodeId + " has already been removed"));
-            return;
-        }
-        List<NodeId> rest = new ArrayList<>(holders());
-        rest.remove(node.get());
-        if (by.isPresent() && !rest.contains(new NodeId(Math.max(1, by.get())))) {
-            refuse(
-                    refused,
-                    Reason.CHANGE_REFUSED,
-                    by.get(),
-                    "node " + by.get() + " cannot take the place of node " + nodeId
-                            + ": it is not an active member of the cluster; add and start it first");
-            return;
-        }
-        Optional<TopicState> tooWide = registry.topics().values().stream()
-                .filter(topic -> !topic.isInternal())
-                .filter(topic -> topic.replicationFactor() > rest.size() && known.state() != State.ADDED)
-                .findFirst();
-        if (tooWide.isPresent() || rest.isEmpty()) {
-            String why = tooWide.map(topic -> "topic \"" + topic.name() + "\" has " + topic.replicationFactor()
-                            + " replicas of each partition")
-                    .orElse("it is the last one");
-            refused.accept(Refusal.of(
-                            Reason.NOT_ENOUGH_NODES,
-                            "without node " + nodeId + " there are " + rest.size() + " nodes, but " + why
-                                    + "; add a node first"
-                                    + tooWide.filter(topic -> !rest.isEmpty())
-                                            .map(topic -> ", or keep fewer replicas: `quorate topic alter "
-                                                    + topic.name() + " --replicas "
-                                                    + MetadataLimits.largestReplicationFactor(rest.size()) + "`")
-                                            .orElse(""))
-                    .with("nodes", rest.size())
-                    .with(
-                            "replication_factor",
-                            tooWide.map(TopicState::replicationFactor).orElse(1)));
-            return;
-        }
-        by.ifPresent(successor -> successors.put(node.get(), new NodeId(successor)));
-        long held = registry.allPartitions().stream()
-                .filter(partition -> partition.memberOn(node.get()).isPresent())
-                .count();
-        State next = known.state() == State.ADDED ? State.REMOVED : State.LEAVING;
-        propose(
-                new Change.ChangeNodeState(node.get(), next),
-                next == State.REMOVED
-                        ? "node " + nodeId + " may not join any more"
-                        : "node " + nodeId + " leaves: its " + held + " replicas go to other nodes, " + MAX_MOVES
-                                + " at a time",
-                refused,
-                accepted);
-    }
-
-    private void move(
-            ClusterChange.MovePartition move, Consumer<Refusal> refused, Consumer<ClusterChange.Accepted> accepted) {
-        Consumer<TopicState> onTopic = topic -> topic.findPartition(move.partition())
-                .ifOkOrElse(partition -> move(move, topic, partition, refused, accepted), refused);
-        registry.findTopic(move.topic()).ifOkOrElse(onTopic, refused);
-    }
-
-    private void move(
-            ClusterChange.MovePartition move,
-            TopicState topic,
-            PartitionState partition,
-            Consumer<Refusal> refused,
-            Consumer<ClusterChange.Accepted> accepted) {
-        TreeSet<NodeId> distinct = new TreeSet<>();
-        List<NodeId> nodes = new ArrayList<>();
-        for (int value : move.nodeIds()) {
-            Optional<NodeId> node = nodeId(value, refused);
-            if (node.isEmpty()) {
-                return;
-            }
-            nodes.add(node.get());
-            distinct.add(node.get());
-        }
-        if (distinct.size() != nodes.size() || nodes.size() != topic.replicationFactor()) {
-            refused.accept(Refusal.of(
-                            Reason.INVALID_ARGUMENT,
-                            "the partition needs exactly " + topic.replicationFactor() + " different nodes, not "
-                                    + move.nodeIds()
-                                    + (topic.isInternal()
-                                            ? ""
-                                            : "; `quorate topic alter " + topic.name()
-                                                    + " --replicas N` changes their number"))
-                    .with("field", "node_ids"));
-        } else if (!holders().containsAll(nodes)) {
-            List<NodeId> absent = new ArrayList<>(nodes);
-            absent.removeAll(holders());
-            refuse(
-                    refused,
-                    Reason.UNKNOWN_NODE,
-                    absent.get(0).value(),
-                    "not active members of the cluster: "
-                            + absent.stream().map(NodeId::value).toList());
-        } else if (partition.replicas().equals(nodes)) {
-            accepted.accept(new ClusterChange.Accepted("the replicas are already on these nodes, or moving to them"));
-        } else {
-            propose(
-                    new Change.MovePartition(partition.groupId(), nodes, partition.placement()),
-                    move.topic() + "/" + move.partition() + " moves from "
-                            + partition.replicas().stream().map(NodeId::value).toList() + " to " + move.nodeIds(),
-                    // The registry refuses by group id, but clients know only topics and partitions.
-                    refusal ->
-                            refused.accept(refusal.with("topic", move.topic()).with("partition", move.partition())),
-                    accepted);
-        }
-    }
-
-    static Refusal busy(PartitionState partition) {
-        return Refusal.of(
-                        Reason.CHANGE_REFUSED,
-                        "the partition's replicas were moved meanwhile, to "
-                                + partition.replicas().stream()
-                                        .map(NodeId::value)
-                                        .toList())
-                .retryAfter(BUSY_RETRY_MILLIS);
-    }
-
-    private void rebalance(ClusterChange.Rebalance rebalance, Consumer<ClusterChange.Accepted> accepted) {
-        List<Balance.Move> moves = balance().plan();
-        List<ClusterChange.Move> reported = new ArrayList<>(moves.size());
-        for (Balance.Move move : moves) {
-            registry.nameOf(move.partition().groupId())
-                    .ifPresent(name -> reported.add(new ClusterChange.Move(
-                            name.topic(),
-                            name.partition(),
-                            move.partition().replicas().stream()
-                                    .map(NodeId::value)
-                                    .toList(),
-                            move.to().stream().map(NodeId::value).toList())));
-        }
-        if (!rebalance.dryRun()) {
-            planned.clear();
-            planned.addAll(moves);
-            LOG.info("rebalancing: {} partitions are moved, {} at a time", moves.size(), MAX_MOVES);
-            run();
-        }
-        accepted.accept(new ClusterChange.Accepted(
-                moves.isEmpty()
-                        ? "the replicas are spread evenly already"
-                        : moves.size() + (rebalance.dryRun() ? " partitions would move" : " partitions move") + ", "
-                                + MAX_MOVES + " at a time",
-                reported));
+    /** Drops the moves of an earlier rebalancing, and starts these. */
+    void plan(List<Balance.Move> moves) {
+        planned.clear();
+        planned.addAll(moves);
+        LOG.info("rebalancing: {} partitions are moved, {} at a time", moves.size(), MAX_MOVES);
+        run();
     }
 }

@@ -6,6 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.internal.v1.AddNodeCommand;
 import io.quorate.internal.v1.AdmitNodeCommand;
 import io.quorate.internal.v1.AlterTopicCommand;
+import io.quorate.internal.v1.AnsweredRequest;
 import io.quorate.internal.v1.ChangeNodeStateCommand;
 import io.quorate.internal.v1.CreateTopicCommand;
 import io.quorate.internal.v1.DeleteTopicCommand;
@@ -39,6 +40,11 @@ public final class MetadataCodec {
     private static MetadataCommand.Builder encode(Change change) {
         MetadataCommand.Builder command = MetadataCommand.newBuilder();
         return switch (change.kind()) {
+            case ONCE -> {
+                Change.Once once = (Change.Once) change;
+                yield encode(once.change())
+                        .setOnce(AnsweredRequest.newBuilder().setKey(once.key()).setAnswer(once.answer()));
+            }
             case REGISTER_NODE -> {
                 Change.RegisterNode node = (Change.RegisterNode) change;
                 yield command.setRegisterNode(io.quorate.internal.v1.RegisterNode.newBuilder()
@@ -129,7 +135,11 @@ public final class MetadataCodec {
         } catch (IOException impossible) {
             throw new IllegalStateException("reading from an array", impossible);
         }
-        return new Command(command.getRequestId(), change(command));
+        Change change = change(command);
+        AnsweredRequest once = command.getOnce();
+        return new Command(
+                command.getRequestId(),
+                command.hasOnce() ? new Change.Once(once.getKey(), once.getAnswer(), change) : change);
     }
 
     private static Change change(MetadataCommand command) {

@@ -18,6 +18,9 @@ public final class MetadataLimits {
 
     private static final int MAX_PARTITIONS_AT_LEVEL_0 = 4_000;
 
+    /** How many changes of nodes and placements the registry recognises if they are sent again. */
+    static final int REMEMBERED_REQUESTS = 1_000;
+
     private MetadataLimits() {}
 
     /** Returns the limit of the cluster. A node of an older release applies the lower one, and all must agree. */

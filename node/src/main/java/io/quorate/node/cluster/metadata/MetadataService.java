@@ -70,6 +70,7 @@ public final class MetadataService implements ReplicaListener {
     private final MetadataStateMachine machine = new MetadataStateMachine(new Outcomes());
     private final Replica replica;
     private final ClusterReconciler reconciler;
+    private final OperatorChanges operators;
     private final CatchUp catchUp;
     private final AccessConditions accessConditions;
     private final FeatureGate features;
@@ -110,6 +111,7 @@ public final class MetadataService implements ReplicaListener {
         snapshot.ifPresent(machine::restore);
         this.replica = newReplica.apply(machine, this);
         this.reconciler = new ClusterReconciler(machine, replica, peers, asking, this::propose);
+        this.operators = new OperatorChanges(machine, reconciler, asking, this::propose);
         this.catchUp = new CatchUp(replica, loop);
         this.accessConditions = new AccessConditions(machine, replica, peers);
         this.features = new FeatureGate(machine, peers);
@@ -222,7 +224,7 @@ public final class MetadataService implements ReplicaListener {
                 .or(this::whyNotLeading)
                 // Only the leader checks these, because another node's registry may be behind.
                 .or(() -> features.whyNotKnown(settings.asChange()))
-                .or(() -> checkReplication(copies, nodes))
+                .or(() -> EnoughNodes.forReplicas(copies, nodes))
                 .or(() -> machine.tooManyPartitions(0, count))
                 .or(this::whyNoRoom);
         if (refusal.isPresent()) {
@@ -287,7 +289,7 @@ public final class MetadataService implements ReplicaListener {
                         : features.whyNotOn(Feature.REPLICA_COUNT, "changes of the number of replicas"))
                 .or(() -> replicationFactor == 0 && added == 0
                         ? Optional.empty()
-                        : checkReplication(copies, reconciler.holders().size()));
+                        : EnoughNodes.forReplicas(copies, reconciler.holders().size()));
         if (refusal.isPresent()) {
             answer.accept(new Outcome.Refused(refusal.get()));
             return;
@@ -360,9 +362,7 @@ public final class MetadataService implements ReplicaListener {
         if (refusal.isPresent()) {
             refused.accept(refusal.get());
         } else {
-            whenUpToDate(
-                    refused,
-                    () -> reconciler.change(change, refused, accepted -> answer.accept(new Result.Ok<>(accepted))));
+            whenUpToDate(refused, () -> operators.start(change, answer));
         }
     }
 
@@ -438,18 +438,6 @@ public final class MetadataService implements ReplicaListener {
                     "replication_factor",
                     "a replication factor is odd and at least 1, not " + replicationFactor
                             + ": an even one costs a copy and tolerates no further failure"));
-        }
-        return Optional.empty();
-    }
-
-    private static Optional<Refusal> checkReplication(int replicationFactor, int nodes) {
-        if (replicationFactor > nodes) {
-            return Optional.of(Refusal.of(
-                            Reason.NOT_ENOUGH_NODES,
-                            "a replication factor of " + replicationFactor + " needs as many nodes, the cluster has "
-                                    + nodes)
-                    .with("nodes", nodes)
-                    .with("replication_factor", replicationFactor));
         }
         return Optional.empty();
     }

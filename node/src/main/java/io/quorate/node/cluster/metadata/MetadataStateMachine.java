@@ -5,8 +5,10 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.metadata.NodeRecord.State;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
@@ -19,7 +21,9 @@ import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -46,6 +50,11 @@ public final class MetadataStateMachine implements StateMachine {
     private final SortedMap<String, TopicState> topics = new TreeMap<>();
     private AccessState access = new AccessState();
     private final PartitionIndex index = new PartitionIndex();
+    /** By key, the oldest first: the answers to the latest changes that came as {@link Change.Once}. */
+    private Map<String, String> answers = new LinkedHashMap<>();
+    /** The results of {@link #onlyCopiesOn} since the topics last changed. */
+    private final SortedMap<NodeId, List<String>> onlyCopies = new TreeMap<>();
+
     private long nextGroupId = 1;
     private int partitions;
 
@@ -136,6 +145,19 @@ public final class MetadataStateMachine implements StateMachine {
         return nameOf(groupId).map(name -> topicOf(name).partitions().get(name.partition()));
     }
 
+    /**
+     * Returns the partitions whose records only this node has, such as {@code orders/3}. Each description of the
+     * cluster asks while a node awaits admission, so the search is not repeated.
+     */
+    public List<String> onlyCopiesOn(NodeId node) {
+        return onlyCopies.computeIfAbsent(node, first -> OnlyCopies.on(node, topics.values()));
+    }
+
+    /** Returns the answer to the request with this key; empty if it has not been applied, or was long ago. */
+    Optional<String> answerTo(String key) {
+        return Optional.ofNullable(answers.get(key));
+    }
+
     /** Returns the topic of a name that {@link #nameOf} has just found. */
     private TopicState topicOf(GroupName name) {
         return Objects.requireNonNull(topics.get(name.topic()));
@@ -194,7 +216,8 @@ public final class MetadataStateMachine implements StateMachine {
         List<NodeRecord> allNodes = List.copyOf(nodes.view().values());
         List<TopicState> allTopics = List.copyOf(topics.values());
         AccessState.Image image = access.image();
-        return () -> RegistryCodec.encode(next, level, allNodes, allTopics, image);
+        Map<String, String> allAnswers = new LinkedHashMap<>(answers);
+        return () -> RegistryCodec.encode(next, level, allNodes, allTopics, image, allAnswers);
     }
 
     @Override
@@ -204,7 +227,9 @@ public final class MetadataStateMachine implements StateMachine {
         nodes.restore(registry.nodes());
         featureLevel.restore(registry.featureLevel());
         access = registry.access();
+        answers = registry.answers();
         topics.clear();
+        onlyCopies.clear();
         before.forEach(index::remove);
         partitions = 0;
         registry.topics().forEach(this::put);
@@ -226,10 +251,11 @@ public final class MetadataStateMachine implements StateMachine {
 
     private Outcome apply(Change change) {
         return switch (change.kind()) {
+            case ONCE -> once((Change.Once) change);
             case REGISTER_NODE -> nodes.register((Change.RegisterNode) change);
             case ADD_NODE -> nodes.add((Change.AddNode) change);
             case ADMIT_NODE -> admit((Change.AdmitNode) change);
-            case CHANGE_NODE_STATE -> nodes.change((Change.ChangeNodeState) change);
+            case CHANGE_NODE_STATE -> changeState((Change.ChangeNodeState) change);
             case MOVE_PARTITION -> move((Change.MovePartition) change);
             case SETTLE_PARTITION -> settle((Change.SettlePartition) change);
             case RAISE_FEATURE_LEVEL -> featureLevel.raise((Change.RaiseFeatureLevel) change);
@@ -238,6 +264,37 @@ public final class MetadataStateMachine implements StateMachine {
             case ALTER_TOPIC -> alter((Change.AlterTopic) change);
             case DELETE_TOPIC -> delete((Change.DeleteTopic) change);
         };
+    }
+
+    private Outcome once(Change.Once once) {
+        String earlier = answers.get(once.key());
+        if (earlier != null) {
+            return new Outcome.Repeated(earlier);
+        }
+        Outcome outcome = apply(once.change());
+        if (!(outcome instanceof Outcome.Refused)) {
+            answers.put(once.key(), once.answer());
+            if (answers.size() > MetadataLimits.REMEMBERED_REQUESTS) {
+                answers.remove(answers.keySet().iterator().next());
+            }
+        }
+        return outcome;
+    }
+
+    private Outcome changeState(Change.ChangeNodeState change) {
+        NodeRecord known = nodes.view().get(change.node());
+        boolean leaves = known != null && known.state() == State.ACTIVE && change.state() == State.LEAVING;
+        Optional<Refusal> tooFew = leaves && featureLevel.isOn(Feature.ENOUGH_NODES)
+                ? EnoughNodes.without(change.node(), nodes.count(State.ACTIVE) - 1, topics.values())
+                : Optional.empty();
+        return tooFew.isPresent() ? new Outcome.Refused(tooFew.get()) : nodes.change(change);
+    }
+
+    /** The leader has counted the nodes. Only a removal can have made them fewer since. */
+    private Optional<Refusal> tooFewNodes(int replicationFactor) {
+        return featureLevel.isOn(Feature.ENOUGH_NODES) && nodes.count(State.LEAVING) > 0
+                ? EnoughNodes.forReplicas(replicationFactor, nodes.count(State.ACTIVE))
+                : Optional.empty();
     }
 
     private Outcome changeAccess(AccessChange change) {
@@ -276,7 +333,7 @@ public final class MetadataStateMachine implements StateMachine {
         TopicState topic = topicOf(name.get());
         TopicState.PartitionState partition = topic.partitions().get(name.get().partition());
         if (partition.placement() != move.placement()) {
-            return new Outcome.Refused(ClusterReconciler.busy(partition));
+            return new Outcome.Refused(OperatorChanges.busy(partition));
         }
         if (partition.placement() >= MemberId.MAX_TENURE) {
             return new Outcome.Refused(Refusal.of(
@@ -307,9 +364,10 @@ public final class MetadataStateMachine implements StateMachine {
         if (topics.containsKey(create.topic())) {
             return new Outcome.Refused(topicExists(create.topic()));
         }
-        Optional<Refusal> tooMany = tooManyPartitions(0, create.placements().size());
-        if (tooMany.isPresent()) {
-            return new Outcome.Refused(tooMany.get());
+        Optional<Refusal> refusal =
+                tooManyPartitions(0, create.placements().size()).or(() -> tooFewNodes(create.replicationFactor()));
+        if (refusal.isPresent()) {
+            return new Outcome.Refused(refusal.get());
         }
         return put(new TopicState(
                 create.topic(), create.replicationFactor(), create.settings(), withGroups(create.placements())));
@@ -327,8 +385,9 @@ public final class MetadataStateMachine implements StateMachine {
                 .subList(
                         Math.min(alreadyAdded, alter.added().size()),
                         alter.added().size());
-        Optional<Refusal> refusal =
-                checkGroupId(topic, alter.groupId()).or(() -> tooManyPartitions(count, added.size()));
+        Optional<Refusal> refusal = checkGroupId(topic, alter.groupId())
+                .or(() -> tooManyPartitions(count, added.size()))
+                .or(() -> tooFewNodes(alter.replicationFactor()));
         if (refusal.isPresent()) {
             return new Outcome.Refused(refusal.get());
         }
@@ -349,6 +408,7 @@ public final class MetadataStateMachine implements StateMachine {
         }
         topics.remove(delete.topic());
         index.remove(topic);
+        onlyCopies.clear();
         partitions -= topic.partitions().size();
         return new Outcome.TopicDeleted(topic);
     }
@@ -363,6 +423,7 @@ public final class MetadataStateMachine implements StateMachine {
 
     private Outcome put(TopicState topic) {
         TopicState before = topics.put(topic.name(), topic);
+        onlyCopies.clear();
         index.put(topic, before == null ? List.of() : before.partitions());
         partitions += topic.partitions().size()
                 - (before == null ? 0 : before.partitions().size());

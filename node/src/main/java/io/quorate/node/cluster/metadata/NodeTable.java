@@ -20,6 +20,11 @@ final class NodeTable {
         return Collections.unmodifiableSortedMap(nodes);
     }
 
+    int count(State state) {
+        return (int)
+                nodes.values().stream().filter(node -> node.state() == state).count();
+    }
+
     void restore(Collection<NodeRecord> all) {
         nodes.clear();
         all.forEach(this::put);
@@ -71,9 +76,7 @@ final class NodeTable {
                                                     : record.peerAddress()))
                             .with("node", add.node().value()));
         }
-        long present = nodes.values().stream()
-                .filter(node -> node.state() != State.REMOVED)
-                .count();
+        int present = nodes.size() - count(State.REMOVED);
         if (present >= MetadataLimits.MAX_NODES) {
             return new Outcome.Refused(Refusal.of(
                     Reason.CHANGE_REFUSED,

@@ -17,6 +17,9 @@ public sealed interface Outcome {
     /** @param things how many users, tokens or rules were changed */
     record AccessChanged(int things) implements Outcome {}
 
+    /** An earlier copy of the request has made the change. */
+    record Repeated(String answer) implements Outcome {}
+
     /** Nothing was changed. */
     record Refused(Refusal refusal) implements Outcome {}
 }

@@ -17,7 +17,9 @@ import io.quorate.raft.log.Payload;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 
 /** Encodes and decodes snapshots of the registry as {@code quorate.internal.v1.MetadataState}. */
@@ -36,7 +38,12 @@ final class RegistryCodec {
 
     /** The contents of a snapshot. */
     record Registry(
-            long nextGroupId, int featureLevel, List<NodeRecord> nodes, List<TopicState> topics, AccessState access) {}
+            long nextGroupId,
+            int featureLevel,
+            List<NodeRecord> nodes,
+            List<TopicState> topics,
+            AccessState access,
+            Map<String, String> answers) {}
 
     private RegistryCodec() {}
 
@@ -45,7 +52,8 @@ final class RegistryCodec {
             int featureLevel,
             Collection<NodeRecord> nodes,
             Collection<TopicState> topics,
-            AccessState.Image access) {
+            AccessState.Image access,
+            Map<String, String> answers) {
         MetadataState.Builder state = MetadataState.newBuilder()
                 .setVersion(featureLevel == 0 ? VERSION : VERSION_WITH_LEVEL)
                 .setFeatureLevel(featureLevel)
@@ -65,6 +73,7 @@ final class RegistryCodec {
         for (TopicState topic : topics) {
             state.addTopics(encode(topic));
         }
+        answers.forEach((key, answer) -> state.addRequestsBuilder().setKey(key).setAnswer(answer));
         return Payload.wrap(state.build().toByteArray());
     }
 
@@ -124,7 +133,9 @@ final class RegistryCodec {
         }
         AccessState access =
                 state.hasAccess() ? new AccessState(AccessCodec.decode(state.getAccess())) : new AccessState();
-        return new Registry(state.getNextGroupId(), state.getFeatureLevel(), nodes, topics, access);
+        Map<String, String> answers = new LinkedHashMap<>();
+        state.getRequestsList().forEach(request -> answers.put(request.getKey(), request.getAnswer()));
+        return new Registry(state.getNextGroupId(), state.getFeatureLevel(), nodes, topics, access, answers);
     }
 
     private static TopicState decode(RegisteredTopic topic) {

@@ -13,6 +13,14 @@ final class ChangeMessages {
     private ChangeMessages() {}
 
     static ClusterChange toChange(ChangeClusterRequest request) throws InvalidRequestException {
+        ClusterChange change = changeIn(request);
+        // Everybody who may make such a change may also learn its answer, so the key names no user.
+        return Requests.id(request.getRequestId()).isEmpty()
+                ? change
+                : new ClusterChange.Once(Requests.key("", request), change);
+    }
+
+    private static ClusterChange changeIn(ChangeClusterRequest request) throws InvalidRequestException {
         return switch (request.getChangeCase()) {
             case ADD_NODE ->
                 new ClusterChange.AddNode(

@@ -1,16 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.hash.Hashing;
+import com.google.protobuf.Message;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.regex.Pattern;
 
 /**
  * Checks that the unsigned numbers in a request fit into Java's signed types. The node itself checks names and limits.
  */
 public final class Requests {
+    private static final Pattern ID = Pattern.compile("[A-Za-z0-9_-]{32,64}");
+    private static final int KEY_DIGITS = 32;
+
     private Requests() {}
 
     /** Thrown for an invalid request. The client gets its refusal. */
@@ -60,5 +68,25 @@ public final class Requests {
 
     public static OptionalLong optional(boolean present, String field, long unsigned) throws InvalidRequestException {
         return present ? OptionalLong.of(number(field, unsigned)) : OptionalLong.empty();
+    }
+
+    /** @param id the field {@code request_id}; empty if the request has none */
+    public static String id(String id) throws InvalidRequestException {
+        if (!id.isEmpty() && !ID.matcher(id).matches()) {
+            throw new InvalidRequestException(
+                    "request_id", "a request's id is 32 to 64 random characters of [A-Za-z0-9_-], such as a UUID");
+        }
+        return id;
+    }
+
+    /** Returns the key by which the registry knows a request. All of it counts, so that another one with the same id is never taken for done. */
+    public static String key(String user, Message request) {
+        return Hashing.sha256()
+                .newHasher()
+                .putString(user + " " + request.getDescriptorForType().getName() + " ", UTF_8)
+                .putBytes(request.toByteArray())
+                .hash()
+                .toString()
+                .substring(0, KEY_DIGITS);
     }
 }

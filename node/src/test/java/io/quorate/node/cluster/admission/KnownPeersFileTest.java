@@ -71,6 +71,24 @@ class KnownPeersFileTest {
     }
 
     @Test
+    @DisplayName("is readable with the fields that older releases skip: a peer's earlier disk, and outsiders")
+    void earlierAndOutsiders() throws IOException {
+        SimulatedDisk disk = disk(1);
+        disk.plant(
+                ROOT.resolve(KnownPeersFile.NAME),
+                HexFormat.of()
+                        .parseHex("5152544d454d420a000000235dc4a943"
+                                + "0801120201021a1808021003190c000000000000003002390b00000000000000220103"));
+
+        KnownPeers read = new KnownPeersFile(disk, ROOT).read().orElseThrow();
+
+        assertEquals(
+                Optional.of(new KnownPeers.Earlier(2, 11, Optional.empty())),
+                read.nodes().get(N2).earlier());
+        assertEquals(List.of(new NodeId(3)), read.outsiders());
+    }
+
+    @Test
     @DisplayName("accepts new stamps on a full disk, but no other change")
     void fullDisk() throws IOException {
         SimulatedDisk disk = disk(1);

@@ -4,12 +4,14 @@ package io.quorate.node.cluster.metadata;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.feature.Feature;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
@@ -19,10 +21,13 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -58,6 +63,8 @@ class MetadataStateMachineTest {
         return List.of(
                 new Change.RegisterNode(new NodeId(3), "host:7402", -5, "host:7502"),
                 new Change.AddNode(new NodeId(4), "host:7503"),
+                once("k", new Change.AddNode(new NodeId(4), "host:7503")),
+                new Change.Access(new AccessChange.DeleteUser("ada")),
                 new Change.AdmitNode(new NodeId(4), -6),
                 new Change.ChangeNodeState(new NodeId(4), NodeRecord.State.LEAVING),
                 new Change.MovePartition(1, List.of(new NodeId(3), new NodeId(1)), 2),
@@ -432,5 +439,115 @@ class MetadataStateMachineTest {
         assertThrows(IllegalArgumentException.class, () -> restored(Payload.wrap(new byte[] {8, 5})));
         assertThrows(IllegalArgumentException.class, () -> restored(Payload.utf8("\u0001garbage")));
         assertThrows(IllegalArgumentException.class, () -> restored(Payload.EMPTY));
+    }
+
+    private void threeNodesAt(int level) {
+        REPLICAS.forEach(node -> apply(new Change.RegisterNode(node, "host:1", node.value(), "")));
+        apply(new Change.RaiseFeatureLevel(level));
+    }
+
+    private Outcome leave(int node) {
+        return apply(new Change.ChangeNodeState(new NodeId(node), NodeRecord.State.LEAVING));
+    }
+
+    @Test
+    @DisplayName("refuses to let the last active node leave, from feature level 2 on")
+    void lastNode() {
+        threeNodesAt(2);
+        leave(1);
+        leave(2);
+
+        assertEquals(Reason.NOT_ENOUGH_NODES, reason(leave(3)));
+        assertInstanceOf(Outcome.NodeChanged.class, leave(2));
+    }
+
+    @Test
+    @DisplayName("refuses a removal after a topic that needs the node, and such a topic after the removal")
+    void removalAndTopic() {
+        threeNodesAt(2);
+        create("before", 1);
+        assertEquals(Reason.NOT_ENOUGH_NODES, reason(leave(3)));
+
+        apply(new Change.AlterTopic("before", 0, TopicSettings.Change.NONE, 0, List.of(), 1));
+        assertInstanceOf(Outcome.NodeChanged.class, leave(3));
+
+        assertEquals(Reason.NOT_ENOUGH_NODES, reason(create("after", 1)));
+        assertEquals(
+                Reason.NOT_ENOUGH_NODES,
+                reason(apply(new Change.AlterTopic("before", 0, TopicSettings.Change.NONE, 0, List.of(), 3))));
+    }
+
+    @Test
+    @DisplayName("applies every removal below feature level 2, as an older release does")
+    void removalsOfOlderRelease() {
+        threeNodesAt(1);
+
+        REPLICAS.forEach(node -> assertInstanceOf(Outcome.NodeChanged.class, leave(node.value())));
+        assertInstanceOf(Outcome.TopicChanged.class, create("after", 1));
+    }
+
+    @Test
+    @DisplayName("searches for the only copies on a node again only after a topic has changed")
+    void onlyCopies() {
+        NodeId node = new NodeId(1);
+        apply(new Change.CreateTopic("a", 1, TopicSettings.DEFAULT, List.of(List.of(node))));
+        List<String> first = registry.onlyCopiesOn(node);
+        apply(new Change.AddNode(new NodeId(4), "host:1"));
+
+        assertSame(first, registry.onlyCopiesOn(node));
+        apply(new Change.CreateTopic("b", 1, TopicSettings.DEFAULT, List.of(List.of(node))));
+        assertEquals(List.of("a/0", "b/0"), registry.onlyCopiesOn(node));
+        apply(new Change.DeleteTopic("a", 0));
+        assertEquals(List.of("b/0"), registry.onlyCopiesOn(node));
+    }
+
+    private static Change once(String key, Change change) {
+        return new Change.Once(key, "ok", change);
+    }
+
+    @Test
+    @DisplayName("applies only the first copy of a request, forgets the oldest, and does not remember a refusal")
+    void requests() {
+        Change add = new Change.AddNode(new NodeId(4), "h:1");
+        Change remove = new Change.ChangeNodeState(new NodeId(4), NodeRecord.State.REMOVED);
+        assertEquals(Reason.UNKNOWN_NODE, reason(apply(once("remove", remove))));
+        apply(once("add", add));
+        assertInstanceOf(Outcome.NodeChanged.class, apply(once("remove", remove)));
+
+        assertEquals(new Outcome.Repeated("ok"), apply(once("add", add)));
+        for (int key = 1; key < MetadataLimits.REMEMBERED_REQUESTS; key++) {
+            apply(once("k" + key, remove));
+        }
+        assertEquals(Optional.empty(), registry.answerTo("add"));
+        assertEquals(Optional.of("ok"), registry.answerTo("remove"));
+    }
+
+    @Test
+    @DisplayName(
+            "keeps the bytes of a remembered request and of a new number of replicas, which are of feature level 2")
+    void fixtureOfRequests() {
+        String request = "070a016b12026f6b"; // key "k", answer "ok"
+        Payload command = hex("090100000000000000" + "320708041203683a31" + "6a" + request);
+        Payload snapshot = hex("08031001" + "1a0908042203683a313001" + "2802" + "3a" + request);
+
+        apply(new Change.RaiseFeatureLevel(2));
+        apply(command);
+
+        assertEquals(
+                once("k", new Change.AddNode(new NodeId(4), "h:1")),
+                MetadataCodec.decode(command).change());
+        assertEquals(snapshot, registry.freeze().encode());
+        assertEquals(Optional.of("ok"), restored(snapshot).answerTo("k"));
+        assertEquals(
+                new Change.AlterTopic("a", 0, TopicSettings.Change.NONE, 0, List.of(), 3),
+                MetadataCodec.decode(hex("2a050a01614003")).change());
+    }
+
+    @Test
+    @DisplayName("is tested with a change of each kind")
+    void everyKind() {
+        assertEquals(
+                EnumSet.allOf(Change.Kind.class),
+                changes().stream().map(Change::kind).collect(Collectors.toSet()));
     }
 }

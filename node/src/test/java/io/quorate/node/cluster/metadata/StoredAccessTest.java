@@ -77,6 +77,33 @@ class StoredAccessTest {
     }
 
     @Test
+    @DisplayName("keep the bytes of feature level 2: the key of a request, and the SAN of a token")
+    void levelTwo() {
+        String token = "180a0c0a01751203616461200128091201681a05646e733a61"; // with the SAN dns:a
+        Payload command = Payload.wrap(HexFormat.of().parseHex("090100000000000000621d3a" + token + "62016b"));
+        Payload snapshot = Payload.wrap(HexFormat.of()
+                .parseHex(
+                        "0804100128023248" // version 4, next group, feature level
+                                + "080210011801" // revision 2, last user 1, mode off
+                                + "221d0a03616461100120012a0b0a016110011a016b2201733205646e733a61" // user
+                                + "2a" + token + "3200" // no rules
+                                + "42050a016b1001" // the request "k" has changed one thing
+                        ));
+        MetadataStateMachine writer = new MetadataStateMachine((id, outcome) -> {});
+        Change bound = new Change.Access(new AccessChange.Once("k", new AccessChange.CreateToken(BOUND)));
+        apply(writer, new Change.RaiseFeatureLevel(2));
+        apply(writer, new Change.Access(administrator("ada", "dns:a")));
+        apply(writer, bound);
+        MetadataStateMachine reader = new MetadataStateMachine((id, outcome) -> {});
+
+        reader.restore(new GroupSnapshot(new EntryId(1, 3), 0, snapshot, Payload.EMPTY));
+
+        assertEquals(bound, MetadataCodec.decode(command).change());
+        assertEquals(snapshot, writer.freeze().encode());
+        assertEquals(writer.access().image(), reader.access().image());
+    }
+
+    @Test
     @DisplayName("keep the latest requests and the SAN of a token through a snapshot")
     void requests() {
         MetadataStateMachine writer = new MetadataStateMachine((id, outcome) -> {});

@@ -39,7 +39,7 @@ final class SecurityArguments {
     private static final int MAX_SAN_LENGTH = 255;
     private static final int MAX_DESCRIPTION_BYTES = 100;
     private static final Duration DEFAULT_TOKEN_LIFETIME = Duration.ofDays(30);
-    private static final Pattern REQUEST_ID = Pattern.compile("[A-Za-z0-9_-]{32,64}");
+
     private static final Pattern SAN = Pattern.compile("(?i)(uri|dns|email):[!-~&&[^*]]+");
     private static final Pattern PREFIX = Pattern.compile("[A-Za-z0-9._-]{0," + TopicName.MAX_LENGTH + "}");
 
@@ -117,15 +117,6 @@ final class SecurityArguments {
                 "secret",
                 "a token is qrt_, 16 random digits of [0-9a-f], _ and 64 more; leave it out to have the node choose one");
         return text;
-    }
-
-    /** @param id empty if the request has none */
-    static String requestId(String id) throws InvalidRequestException {
-        require(
-                id.isEmpty() || REQUEST_ID.matcher(id).matches(),
-                "request_id",
-                "a request's id is 32 to 64 random characters of [A-Za-z0-9_-], such as a UUID");
-        return id;
     }
 
     static long lifetimeMillis(long asked, Duration limit) throws InvalidRequestException {

@@ -2,9 +2,7 @@
 package io.quorate.node.protocol.rpc.security;
 
 import static io.quorate.node.cluster.security.AccessMessages.toProto;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.hash.Hashing;
 import com.google.protobuf.Message;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.Refusal;
@@ -28,6 +26,7 @@ import io.quorate.node.feature.Feature;
 import io.quorate.node.protocol.rpc.Answers;
 import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.ErrorMapping;
+import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.v1.AddAclsRequest;
 import io.quorate.v1.AddAclsResponse;
@@ -75,7 +74,6 @@ import java.util.function.UnaryOperator;
  * rights, and audits the outcome. Event loop only.
  */
 public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServiceImplBase {
-    private static final int KEY_DIGITS = 32;
 
     private interface Handling {
         void run() throws InvalidRequestException;
@@ -221,7 +219,7 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
             Token token = newToken(request, secret);
             AccessChange create = new AccessChange.CreateToken(token);
             node.change(
-                    repeatable ? new AccessChange.Once(keyOf(request), create) : create,
+                    repeatable ? new AccessChange.Once(Requests.key(caller(), request), create) : create,
                     result -> Answers.send(
                             client,
                             result.flatMap(created -> stored(node, token)),
@@ -358,22 +356,11 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
 
     /** Returns a wrapper that makes the change of this request take effect only once, if the request has an id. */
     private UnaryOperator<AccessChange> once(Message request, String id) throws InvalidRequestException {
-        if (SecurityArguments.requestId(id).isEmpty() || !security().has(Feature.REPEATABLE_ACCESS_CHANGES)) {
+        if (Requests.id(id).isEmpty() || !security().has(Feature.REPEATABLE_ACCESS_CHANGES)) {
             return UnaryOperator.identity();
         }
-        String key = keyOf(request);
+        String key = Requests.key(caller(), request);
         return change -> new AccessChange.Once(key, change);
-    }
-
-    /** The whole request counts, so that another one with the same id is never taken for done. */
-    private String keyOf(Message request) {
-        return Hashing.sha256()
-                .newHasher()
-                .putString(caller() + " " + request.getDescriptorForType().getName() + " ", UTF_8)
-                .putBytes(request.toByteArray())
-                .hash()
-                .toString()
-                .substring(0, KEY_DIGITS);
     }
 
     private static void checked(StreamObserver<?> client, Handling handling) {

@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.metadata;
+
+import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.DirectoryAdvice;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.metadata.NodeRecord.State;
+import io.quorate.node.cluster.metadata.TopicState.PartitionState;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Checks an operator's changes of nodes and placements, and proposes them. The {@link ClusterReconciler} does the work
+ * that follows. It runs on the metadata leader. Event loop only.
+ */
+final class OperatorChanges {
+    private static final long BUSY_RETRY_MILLIS = 1_000;
+
+    /** @param key the same for all copies of the request; empty if it has no id */
+    private record Request(String key, Consumer<Result<ClusterChange.Accepted>> answer) {
+        void refuse(Refusal refusal) {
+            answer.accept(new Result.Refused<>(refusal));
+        }
+
+        /** Puts the node's id into the metadata, as docs/reference/errors.md promises. */
+        void refuse(Reason reason, int node, String message) {
+            refuse(Refusal.of(reason, message).with("node", node));
+        }
+
+        void accept(String message) {
+            answer.accept(new Result.Ok<>(new ClusterChange.Accepted(message)));
+        }
+    }
+
+    private final MetadataStateMachine registry;
+    private final ClusterReconciler reconciler;
+    private final Function<NodeId, Optional<Long>> asking;
+    private final ClusterReconciler.Proposer proposer;
+
+    /**
+     * The nodes whose removal is proposed and not applied yet. They count as gone, because below feature level 2 the
+     * registry applies every removal. A new leader needs no such list: it has applied all earlier entries.
+     */
+    private final List<NodeId> aboutToLeave = new ArrayList<>();
+
+    /** @param asking returns the disk id of a node that asks to be admitted */
+    OperatorChanges(
+            MetadataStateMachine registry,
+            ClusterReconciler reconciler,
+            Function<NodeId, Optional<Long>> asking,
+            ClusterReconciler.Proposer proposer) {
+        this.registry = registry;
+        this.reconciler = reconciler;
+        this.asking = asking;
+        this.proposer = proposer;
+    }
+
+    /** Starts an operator's change. Call it only on a leader that is up to date. */
+    void start(ClusterChange change, Consumer<Result<ClusterChange.Accepted>> answer) {
+        step(change, new Request("", answer)).run();
+    }
+
+    /** Returns the step, because only a switch expression must have a case for each kind. */
+    private Runnable step(ClusterChange change, Request request) {
+        return switch (change.kind()) {
+            case ONCE -> () -> once((ClusterChange.Once) change, request);
+            case ADD_NODE -> () -> add((ClusterChange.AddNode) change, request);
+            case READMIT_NODE -> () -> readmit((ClusterChange.ReadmitNode) change, request);
+            case REMOVE_NODE -> () -> remove(((ClusterChange.RemoveNode) change).nodeId(), Optional.empty(), request);
+            case REPLACE_NODE -> {
+                ClusterChange.ReplaceNode replace = (ClusterChange.ReplaceNode) change;
+                yield () -> remove(replace.nodeId(), Optional.of(replace.by()), request);
+            }
+            case MOVE_PARTITION -> () -> move((ClusterChange.MovePartition) change, request);
+            case REBALANCE -> () -> rebalance((ClusterChange.Rebalance) change, request);
+        };
+    }
+
+    private void once(ClusterChange.Once once, Request request) {
+        Optional<String> earlier = registry.answerTo(once.key());
+        if (earlier.isEmpty()) {
+            String key = registry.features().isOn(Feature.REPEATABLE_CLUSTER_CHANGES) ? once.key() : "";
+            step(once.change(), new Request(key, request.answer())).run();
+            return;
+        }
+        // The answer may have been lost with the leader, which alone knew the successor.
+        if (once.change() instanceof ClusterChange.ReplaceNode replace
+                && !reconciler.holders().contains(new NodeId(replace.nodeId()))) {
+            reconciler.replace(new NodeId(replace.nodeId()), new NodeId(replace.by()));
+        }
+        request.accept(earlier.get());
+    }
+
+    private void propose(Change change, String done, Request request) {
+        proposer.accept(request.key().isEmpty() ? change : new Change.Once(request.key(), done, change), outcome -> {
+            if (outcome instanceof Outcome.Refused failed) {
+                request.refuse(failed.refusal());
+            } else {
+                request.accept(outcome instanceof Outcome.Repeated repeated ? repeated.answer() : done);
+            }
+        });
+    }
+
+    private static Optional<NodeId> nodeId(int value, Request request) {
+        if (value < 1 || value > MemberId.MAX_NODE) {
+            request.refuse(
+                    Refusal.of(Reason.INVALID_ARGUMENT, "a node's id is 1 to " + MemberId.MAX_NODE + ", not " + value)
+                            .with("field", "node_id"));
+            return Optional.empty();
+        }
+        return Optional.of(new NodeId(value));
+    }
+
+    private void add(ClusterChange.AddNode add, Request request) {
+        Optional<NodeId> node = nodeId(add.nodeId(), request);
+        if (node.isEmpty()) {
+            return;
+        }
+        if (registry.nodes().get(node.get()) == null
+                && reconciler.nodesOfMembers().contains(node.get())) {
+            request.refuse(
+                    Reason.CHANGE_REFUSED,
+                    add.nodeId(),
+                    "node " + add.nodeId() + " is a member of the cluster already");
+            return;
+        }
+        propose(
+                new Change.AddNode(node.get(), add.peerAddress()),
+                "node " + add.nodeId() + " may join; start it with node.join on an empty directory, and add it to"
+                        + " cluster.nodes on the other nodes, so that they found no second cluster after a lost disk",
+                request);
+    }
+
+    private void readmit(ClusterChange.ReadmitNode readmit, Request request) {
+        Optional<NodeId> node = nodeId(readmit.nodeId(), request);
+        if (node.isEmpty()) {
+            return;
+        }
+        NodeRecord known = registry.nodes().get(node.get());
+        if (known == null && !reconciler.nodesOfMembers().contains(node.get())) {
+            request.refuse(NodeTable.unknown(node.get()));
+            return;
+        }
+        List<String> onlyCopies = registry.onlyCopiesOn(node.get());
+        Optional<Long> incarnation = asking.apply(node.get());
+        if (incarnation.isEmpty()) {
+            boolean isNeeded = reconciler.nodesOfMembers().contains(node.get())
+                    && reconciler.nodesOfMembers().size() <= 2;
+            String advice = isNeeded
+                    ? "keep that directory, since the cluster has no majority without it"
+                    : "to make it a new member, "
+                            + DirectoryAdvice.startAnew(readmit.nodeId(), DirectoryAdvice.ITS_DIRECTORY)
+                            + DirectoryAdvice.onlyCopies(readmit.nodeId(), onlyCopies);
+            request.refuse(
+                    Reason.CHANGE_REFUSED,
+                    readmit.nodeId(),
+                    "node " + readmit.nodeId() + " does not ask to be readmitted: it is down, or it still has its data"
+                            + " directory; " + advice);
+            return;
+        }
+        Optional<Refusal> tooOld = reconciler.whyTooOld(node.get());
+        if (tooOld.isPresent()) {
+            request.refuse(tooOld.get());
+            return;
+        }
+        propose(
+                new Change.AdmitNode(node.get(), incarnation.get()),
+                "node " + readmit.nodeId() + " is a new member; its replicas are copied to it"
+                        + DirectoryAdvice.onlyCopiesOfAsker(readmit.nodeId(), onlyCopies),
+                request);
+    }
+
+    private void remove(int nodeId, Optional<Integer> by, Request request) {
+        Optional<NodeId> node = nodeId(nodeId, request);
+        if (node.isEmpty()) {
+            return;
+        }
+        NodeRecord known = registry.nodes().get(node.get());
+        if (known == null) {
+            request.refuse(NodeTable.unknown(node.get()));
+            return;
+        }
+        if (known.state() == State.REMOVED) {
+            request.accept("node " + nodeId + " has already been removed");
+            return;
+        }
+        List<NodeId> rest = new ArrayList<>(reconciler.holders());
+        rest.remove(node.get());
+        rest.removeAll(aboutToLeave);
+        if (by.isPresent() && !rest.contains(new NodeId(Math.max(1, by.get())))) {
+            request.refuse(
+                    Reason.CHANGE_REFUSED,
+                    by.get(),
+                    "node " + by.get() + " cannot take the place of node " + nodeId
+                            + ": it is not an active member of the cluster; add and start it first");
+            return;
+        }
+        Optional<Refusal> tooFew = known.state() == State.ADDED
+                ? Optional.empty()
+                : EnoughNodes.without(node.get(), rest.size(), registry.topics().values());
+        if (tooFew.isPresent()) {
+            request.refuse(tooFew.get());
+            return;
+        }
+        by.ifPresent(successor -> reconciler.replace(node.get(), new NodeId(successor)));
+        long held = registry.allPartitions().stream()
+                .filter(partition -> partition.memberOn(node.get()).isPresent())
+                .count();
+        State next = known.state() == State.ADDED ? State.REMOVED : State.LEAVING;
+        aboutToLeave.add(node.get());
+        propose(
+                new Change.ChangeNodeState(node.get(), next),
+                next == State.REMOVED
+                        ? "node " + nodeId + " may not join any more"
+                        : "node " + nodeId + " leaves: its " + held + " replicas go to other nodes, "
+                                + ClusterReconciler.MAX_MOVES + " at a time",
+                new Request(request.key(), result -> {
+                    aboutToLeave.remove(node.get());
+                    request.answer().accept(result);
+                }));
+    }
+
+    private void move(ClusterChange.MovePartition move, Request request) {
+        Consumer<TopicState> onTopic = topic -> topic.findPartition(move.partition())
+                .ifOkOrElse(partition -> move(move, topic, partition, request), request::refuse);
+        registry.findTopic(move.topic()).ifOkOrElse(onTopic, request::refuse);
+    }
+
+    private void move(ClusterChange.MovePartition move, TopicState topic, PartitionState partition, Request request) {
+        TreeSet<NodeId> distinct = new TreeSet<>();
+        List<NodeId> nodes = new ArrayList<>();
+        for (int value : move.nodeIds()) {
+            Optional<NodeId> node = nodeId(value, request);
+            if (node.isEmpty()) {
+                return;
+            }
+            nodes.add(node.get());
+            distinct.add(node.get());
+        }
+        if (distinct.size() != nodes.size() || nodes.size() != topic.replicationFactor()) {
+            request.refuse(Refusal.of(
+                            Reason.INVALID_ARGUMENT,
+                            "the partition needs exactly " + topic.replicationFactor() + " different nodes, not "
+                                    + move.nodeIds()
+                                    + (topic.isInternal()
+                                            ? ""
+                                            : "; `quorate topic alter " + topic.name()
+                                                    + " --replicas N` changes their number"))
+                    .with("field", "node_ids"));
+        } else if (!reconciler.holders().containsAll(nodes)) {
+            List<NodeId> absent = new ArrayList<>(nodes);
+            absent.removeAll(reconciler.holders());
+            request.refuse(
+                    Reason.UNKNOWN_NODE,
+                    absent.get(0).value(),
+                    "not active members of the cluster: "
+                            + absent.stream().map(NodeId::value).toList());
+        } else if (partition.replicas().equals(nodes)) {
+            request.accept("the replicas are already on these nodes, or moving to them");
+        } else {
+            propose(
+                    new Change.MovePartition(partition.groupId(), nodes, partition.placement()),
+                    move.topic() + "/" + move.partition() + " moves from "
+                            + partition.replicas().stream().map(NodeId::value).toList() + " to " + move.nodeIds(),
+                    // The registry refuses by group id, but clients know only topics and partitions.
+                    new Request(
+                            request.key(),
+                            result -> result.ifOkOrElse(
+                                    accepted -> request.accept(accepted.message()),
+                                    refusal -> request.refuse(
+                                            refusal.with("topic", move.topic()).with("partition", move.partition())))));
+        }
+    }
+
+    static Refusal busy(PartitionState partition) {
+        return Refusal.of(
+                        Reason.CHANGE_REFUSED,
+                        "the partition's replicas were moved meanwhile, to "
+                                + partition.replicas().stream()
+                                        .map(NodeId::value)
+                                        .toList())
+                .retryAfter(BUSY_RETRY_MILLIS);
+    }
+
+    private void rebalance(ClusterChange.Rebalance rebalance, Request request) {
+        List<Balance.Move> moves = reconciler.balance().plan();
+        List<ClusterChange.Move> reported = new ArrayList<>(moves.size());
+        for (Balance.Move move : moves) {
+            registry.nameOf(move.partition().groupId())
+                    .ifPresent(name -> reported.add(new ClusterChange.Move(
+                            name.topic(),
+                            name.partition(),
+                            move.partition().replicas().stream()
+                                    .map(NodeId::value)
+                                    .toList(),
+                            move.to().stream().map(NodeId::value).toList())));
+        }
+        if (!rebalance.dryRun()) {
+            reconciler.plan(moves);
+        }
+        request.answer()
+                .accept(new Result.Ok<>(new ClusterChange.Accepted(
+                        moves.isEmpty()
+                                ? "the replicas are spread evenly already"
+                                : moves.size() + (rebalance.dryRun() ? " partitions would move" : " partitions move")
+                                        + ", " + ClusterReconciler.MAX_MOVES + " at a time",
+                        reported)));
+    }
+}
