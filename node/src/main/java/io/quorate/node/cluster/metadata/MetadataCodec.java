@@ -103,7 +103,8 @@ public final class MetadataCodec {
                 .setTopic(create.topic())
                 .setReplicationFactor(create.replicationFactor())
                 .addAllPlacements(placements(create.placements()));
-        return command.putAllSettings(SettingsCodec.write(create.settings().asChange(), command));
+        return command.putAllSettings(
+                RegistryCodec.writeSettings(create.settings().asChange(), command));
     }
 
     private static AlterTopicCommand.Builder alteration(Change.AlterTopic alter) {
@@ -113,7 +114,7 @@ public final class MetadataCodec {
                 .setPartitionsBefore(alter.partitionsBefore())
                 .addAllAdded(placements(alter.added()))
                 .setReplicationFactor(alter.replicationFactor());
-        return command.putAllSettings(SettingsCodec.write(alter.settings(), command));
+        return command.putAllSettings(RegistryCodec.writeSettings(alter.settings(), command));
     }
 
     /** @throws UnreadableLogException if this release cannot read the command */
@@ -180,7 +181,7 @@ public final class MetadataCodec {
                 new Change.CreateTopic(
                         command.getCreateTopic().getTopic(),
                         command.getCreateTopic().getReplicationFactor(),
-                        SettingsCodec.read(
+                        RegistryCodec.readSettings(
                                         command.getCreateTopic(),
                                         command.getCreateTopic().getSettingsMap())
                                 .applyTo(TopicSettings.DEFAULT),
@@ -193,7 +194,7 @@ public final class MetadataCodec {
                 new Change.AlterTopic(
                         command.getAlterTopic().getTopic(),
                         command.getAlterTopic().getGroupId(),
-                        SettingsCodec.read(
+                        RegistryCodec.readSettings(
                                 command.getAlterTopic(), command.getAlterTopic().getSettingsMap()),
                         command.getAlterTopic().getPartitionsBefore(),
                         nodes(command.getAlterTopic().getAddedList()),

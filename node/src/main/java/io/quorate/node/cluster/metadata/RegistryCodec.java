@@ -2,12 +2,15 @@
 package io.quorate.node.cluster.metadata;
 
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
 import io.quorate.internal.v1.MetadataState;
 import io.quorate.internal.v1.RegisteredNode;
 import io.quorate.internal.v1.RegisteredNodeState;
 import io.quorate.internal.v1.RegisteredPartition;
 import io.quorate.internal.v1.RegisteredTopic;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.security.AccessCodec;
 import io.quorate.node.cluster.security.AccessState;
@@ -21,6 +24,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** Encodes and decodes snapshots of the registry as {@code quorate.internal.v1.MetadataState}. */
 final class RegistryCodec {
@@ -44,6 +49,14 @@ final class RegistryCodec {
             List<TopicState> topics,
             AccessState access,
             Map<String, String> answers) {}
+
+    /** A setting that has a field of its own, which every release reads. */
+    private record OwnField(String name, TopicSetting<Long> setting) {}
+
+    private static final List<OwnField> OWN_FIELDS = List.of(
+            new OwnField("max_batch_bytes", TopicSetting.MAX_BATCH_BYTES),
+            new OwnField("retention_ms", TopicSetting.RETENTION_MS),
+            new OwnField("retention_bytes", TopicSetting.RETENTION_BYTES));
 
     private RegistryCodec() {}
 
@@ -80,7 +93,7 @@ final class RegistryCodec {
     private static RegisteredTopic.Builder encode(TopicState topic) {
         RegisteredTopic.Builder encoded =
                 RegisteredTopic.newBuilder().setTopic(topic.name()).setReplicationFactor(topic.replicationFactor());
-        encoded.putAllSettings(SettingsCodec.write(topic.settings().asChange(), encoded));
+        encoded.putAllSettings(writeSettings(topic.settings().asChange(), encoded));
         for (TopicState.PartitionState partition : topic.partitions()) {
             RegisteredPartition.Builder members = encoded.addPartitionsBuilder()
                     .setGroupId(partition.groupId())
@@ -153,7 +166,7 @@ final class RegistryCodec {
         return new TopicState(
                 topic.getTopic(),
                 topic.getReplicationFactor(),
-                SettingsCodec.read(topic, topic.getSettingsMap()).applyTo(TopicSettings.DEFAULT),
+                readSettings(topic, topic.getSettingsMap()).applyTo(TopicSettings.DEFAULT),
                 partitions);
     }
 
@@ -180,5 +193,30 @@ final class RegistryCodec {
             case REGISTERED_NODE_STATE_UNSPECIFIED, UNRECOGNIZED ->
                 throw new IllegalArgumentException("this release does not know the state of a node");
         };
+    }
+
+    /** Sets the three fields in a command or a topic, and returns the other settings, for its map. */
+    static Map<String, String> writeSettings(TopicSettings.Change settings, Message.Builder message) {
+        SortedMap<String, String> others = new TreeMap<>(settings.values());
+        for (OwnField own : OWN_FIELDS) {
+            others.remove(own.setting().name());
+            settings.get(own.setting()).ifPresent(value -> {
+                FieldDescriptor field = message.getDescriptorForType().findFieldByName(own.name());
+                boolean isInt = field.getJavaType() == FieldDescriptor.JavaType.INT;
+                message.setField(field, isInt ? (Object) Math.toIntExact(value) : (Object) value);
+            });
+        }
+        return others;
+    }
+
+    static TopicSettings.Change readSettings(Message message, Map<String, String> map) {
+        SortedMap<String, String> all = new TreeMap<>(map);
+        for (OwnField own : OWN_FIELDS) {
+            FieldDescriptor field = message.getDescriptorForType().findFieldByName(own.name());
+            if (message.hasField(field)) {
+                all.put(own.setting().name(), message.getField(field).toString());
+            }
+        }
+        return new TopicSettings.Change(all);
     }
 }

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A topic in the registry.
@@ -98,6 +99,14 @@ public record TopicState(String name, int replicationFactor, TopicSettings setti
                             .toList();
         }
 
+        /** Whether only this node has the records. A replica that is still being copied does not count. */
+        boolean isOnlyOn(NodeId node) {
+            return memberOn(node).isPresent()
+                    && holders.stream()
+                            .map(MemberId::node)
+                            .allMatch(holder -> holder.equals(node) || joining().contains(holder));
+        }
+
         /** Sets a new target, even during a move. The placement version must be below {@link MemberId#MAX_TENURE}. */
         PartitionState moveTo(List<NodeId> nodes, Features features) {
             List<NodeId> wanted = new ArrayList<>(nodes.size());
@@ -152,6 +161,13 @@ public record TopicState(String name, int replicationFactor, TopicSettings setti
                 ? new Result.Refused<>(
                         PartitionRefusals.unknownPartition(new TopicPartition(name, number), partitions.size()))
                 : new Result.Ok<>(partitions.get(number));
+    }
+
+    /** Returns the names of the partitions whose records only this node has. */
+    Stream<String> onlyCopiesOn(NodeId node) {
+        return IntStream.range(0, partitions.size())
+                .filter(number -> partitions.get(number).isOnlyOn(node))
+                .mapToObj(number -> name + "/" + number);
     }
 
     TopicState with(int partition, PartitionState changed) {
