@@ -5,7 +5,7 @@ import java.util.Arrays;
 
 /**
  * A way to store or send data that an older release cannot read. A feature is on once the registry has reached its
- * level, which happens when all members know it. See {@link Features} and docs/guides/operations.md.
+ * level, which happens when all members know it. See {@link Features} and docs/guides/upgrades.md.
  *
  * <p>All new features of a release have the same level: one more than the highest level of the previous release.
  */
