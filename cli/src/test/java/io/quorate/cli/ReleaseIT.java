@@ -121,6 +121,8 @@ class ReleaseIT {
             quorate.run("topic", "create", "orders", "-b", node.address());
             quorate.run("append", "orders", "one.txt", "-b", node.address());
             assertEquals("hello\n", quorate.run("read", "orders", "-b", node.address()));
+            String status = quorate.run("cluster", "status", "-o", "json", "-b", node.address());
+            assertTrue(status.contains("\"commit\":\"" + commit() + "\""), status);
             assertEquals(0, node.stop());
         }
         assertTrue(

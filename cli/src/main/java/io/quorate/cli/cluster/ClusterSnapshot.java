@@ -67,6 +67,7 @@ public record ClusterSnapshot(
      * @param trouble           why a running node is not admitted, and the remedy; empty if it is admitted, or
      *                          {@code standing} says why not
      * @param version           of its release; empty if it did not answer
+     * @param commit            of its build; empty if it did not answer, or named none
      */
     public record NodeView(
             int id,
@@ -80,7 +81,8 @@ public record ClusterSnapshot(
             Optional<Clock> clock,
             String standing,
             String trouble,
-            String version) {}
+            String version,
+            String commit) {}
 
     /**
      * @param pendingMillis duration of the write or flush under way; 0 if there is none
@@ -285,17 +287,18 @@ public record ClusterSnapshot(
                         clock(id),
                         standing(node),
                         trouble(id),
-                        version(id)));
+                        ownAnswer(id).getVersion(),
+                        ownAnswer(id).getCommit()));
             }
             return nodes;
         }
 
-        private String version(int id) {
+        /** An empty answer if the node gave none. */
+        private DescribeClusterResponse ownAnswer(int id) {
             return answers.stream()
                     .filter(answer -> answer.getNodeId() == id)
-                    .map(DescribeClusterResponse::getVersion)
                     .findFirst()
-                    .orElse("");
+                    .orElse(DescribeClusterResponse.getDefaultInstance());
         }
 
         /** The reason why a node is not admitted. Its own answer is preferred. */

@@ -27,7 +27,8 @@ public final class NodeText {
                 "peerAddress", node.peerAddress(),
                 "state", name(node.state()),
                 "standing", node.standing().isEmpty() ? "active" : node.standing(),
-                "version", node.version().isEmpty() ? null : node.version());
+                "version", node.version().isEmpty() ? null : node.version(),
+                "commit", node.version().isEmpty() ? null : node.commit());
     }
 
     private static String name(ClusterSnapshot.State state) {

@@ -60,10 +60,13 @@ final class StatusVerb extends ClientVerb {
 
     private void printTables(OutputFormat chosen, ClusterSnapshot cluster) {
         GroupView metadata = cluster.metadata();
+        String commit = Builds.commonCommit(cluster.nodes())
+                .map(id -> " · commit " + id)
+                .orElse("");
         terminal()
                 .println("cluster " + cluster.clusterId() + " · quorate " + cluster.version() + " · metadata "
                         + (metadata.hasLeader() ? "led by node " + metadata.leaderId() : "has no leader")
-                        + ", generation " + metadata.generation());
+                        + ", generation " + metadata.generation() + commit);
         terminal().println("");
         chosen.print(terminal(), nodeTable(cluster));
         if (!cluster.partitions().isEmpty()) {
@@ -71,6 +74,7 @@ final class StatusVerb extends ClientVerb {
             chosen.print(terminal(), partitionTable(cluster));
         }
         terminal().println("");
+        Builds.difference(cluster.nodes()).ifPresent(terminal()::say);
         cluster.upgrade().describe(cluster.nodes()).ifPresent(terminal()::say);
         ClockText.leap(cluster.nodes()).ifPresent(terminal()::say);
     }
@@ -165,7 +169,8 @@ final class StatusVerb extends ClientVerb {
                 "metadata", groupJson(cluster.metadata()),
                 "partitions", partitions,
                 "featureLevel", cluster.upgrade().level(),
-                "upgrade", cluster.upgrade().describe(cluster.nodes()).orElse(""));
+                "upgrade", cluster.upgrade().describe(cluster.nodes()).orElse(""),
+                "builds", Builds.difference(cluster.nodes()).orElse(""));
     }
 
     private static Map<String, Object> json(ClusterSnapshot.DiskView disk) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.cluster.ClusterSnapshot.GroupView;
+import io.quorate.cli.cluster.ClusterSnapshot.NodeView;
 import io.quorate.cli.cluster.ClusterSnapshot.State;
 import io.quorate.cli.output.Json;
 import io.quorate.v1.Clock;
@@ -296,17 +297,17 @@ class HealthTest {
         assertEquals(
                 "{\"clusterId\":\"c\",\"version\":\"1.0\",\"health\":\"degraded\",\"sentence\":\"degraded: node 3 is"
                         + " down; under-replicated: metadata, demo/0; everything is served\",\"nodes\":["
-                        + "{\"nodeId\":1,\"clientAddress\":\"h:1\",\"peerAddress\":\"p:1\",\"state\":\"up\",\"standing\":\"active\",\"version\":\"1.0\",\"leads\":0,"
+                        + "{\"nodeId\":1,\"clientAddress\":\"h:1\",\"peerAddress\":\"p:1\",\"state\":\"up\",\"standing\":\"active\",\"version\":\"1.0\",\"commit\":\"\",\"leads\":0,"
                         + "\"lastContactMs\":5,\"disk\":{\"pendingMs\":0,\"stalled\":false,\"space\":\"plenty\",\"freeBytes\":null},\"scrub\":null,\"clock\":null,\"featureLevel\":0},"
-                        + "{\"nodeId\":2,\"clientAddress\":\"h:2\",\"peerAddress\":\"p:2\",\"state\":\"up\",\"standing\":\"active\",\"version\":\"1.0\",\"leads\":1,"
+                        + "{\"nodeId\":2,\"clientAddress\":\"h:2\",\"peerAddress\":\"p:2\",\"state\":\"up\",\"standing\":\"active\",\"version\":\"1.0\",\"commit\":\"\",\"leads\":1,"
                         + "\"lastContactMs\":5,\"disk\":{\"pendingMs\":0,\"stalled\":false,\"space\":\"plenty\",\"freeBytes\":null},\"scrub\":null,\"clock\":null,\"featureLevel\":0},"
-                        + "{\"nodeId\":3,\"clientAddress\":\"h:3\",\"peerAddress\":\"p:3\",\"state\":\"down\",\"standing\":\"active\",\"version\":null,"
+                        + "{\"nodeId\":3,\"clientAddress\":\"h:3\",\"peerAddress\":\"p:3\",\"state\":\"down\",\"standing\":\"active\",\"version\":null,\"commit\":null,"
                         + "\"leads\":0,\"lastContactMs\":null,\"disk\":null,\"scrub\":null,\"clock\":null,\"featureLevel\":null}],"
                         + "\"metadata\":{\"leaderId\":2,\"generation\":4,\"replicas\":[1,2,3],\"live\":[1,2],"
                         + "\"underReplicated\":true,\"moving\":\"\",\"failures\":[],\"quarantined\":[]},"
                         + "\"partitions\":[{\"topic\":\"demo\",\"partition\":0,\"leaderId\":2,\"generation\":4,"
                         + "\"replicas\":[1,2,3],\"live\":[1,2],\"underReplicated\":true,\"moving\":\"\",\"failures\":[],\"quarantined\":[],"
-                        + "\"highWatermark\":10}],\"featureLevel\":0,\"upgrade\":\"\"}",
+                        + "\"highWatermark\":10}],\"featureLevel\":0,\"upgrade\":\"\",\"builds\":\"\"}",
                 Json.write(StatusVerb.json(cluster, Health.of(cluster))));
     }
 
@@ -379,6 +380,31 @@ class HealthTest {
                                 "degraded: node 3 runs an older release than the cluster needs: start it with the one"
                                         + " that the others run;"),
                 Health.of(cluster).sentence());
+    }
+
+    @Test
+    @DisplayName("names the commit that all answering nodes run, or else the build of each")
+    void builds() {
+        List<NodeView> same = running("abc", "abc").nodes();
+        assertEquals(Optional.of("abc"), Builds.commonCommit(same));
+        assertEquals(Optional.empty(), Builds.difference(same));
+        assertEquals(Optional.empty(), Builds.commonCommit(running("", "").nodes()));
+
+        ClusterSnapshot mixed = running("abc", "", "abc");
+        assertEquals(Optional.empty(), Builds.commonCommit(mixed.nodes()));
+        assertEquals(
+                "the nodes run different builds: 1.0 (abc) on nodes 1, 3; 1.0 (commit unknown) on node 2",
+                StatusVerb.json(mixed, Health.of(mixed)).get("builds"));
+        assertEquals(Health.Level.HEALTHY, Health.of(mixed).level());
+    }
+
+    /** As many of the three nodes answer as there are commits. */
+    private static ClusterSnapshot running(String... commits) {
+        return ClusterSnapshot.of(IntStream.range(0, commits.length)
+                .mapToObj(i -> answer(i + 1, Set.of(1, 2, 3), 1, 4, 10).toBuilder()
+                        .setCommit(commits[i])
+                        .build())
+                .toList());
     }
 
     /**

@@ -251,7 +251,7 @@ public final class QuorateServer implements AutoCloseable {
                 groups,
                 new TopicGrpcService(),
                 new SecurityGrpcService(options.auth().maxTokenLifetime(), loop, workers.login(), random::nextBytes),
-                new ClusterGrpcService(ServerVersion.current()));
+                new ClusterGrpcService(ServerVersion.current(), ServerVersion.commit()));
         Listeners listeners =
                 new Listeners(options, entrances, loop, transport, door.unread(), clientGate, access, services);
         clientServer = listeners.openForClients(health);

@@ -23,9 +23,11 @@ import java.util.Set;
 /** Implements {@code quorate.v1.ClusterService} behind the door. Event loop only. */
 public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceImplBase {
     private final String version;
+    private final String commit;
 
-    public ClusterGrpcService(String version) {
+    public ClusterGrpcService(String version, String commit) {
         this.version = version;
+        this.commit = commit;
     }
 
     @Override
@@ -42,7 +44,7 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
 
     private DescribeClusterResponse toProto(VisibleCluster cluster) {
         if (cluster instanceof VisibleCluster.Whole whole) {
-            return ViewCodec.toProto(whole.view(), version);
+            return ViewCodec.toProto(whole.view(), version, commit);
         }
         VisibleCluster.Outline outline = (VisibleCluster.Outline) cluster;
         DescribeClusterResponse.Builder response = DescribeClusterResponse.newBuilder()

@@ -34,7 +34,7 @@ import io.quorate.v1.TopicConfig;
 final class ViewCodec {
     private ViewCodec() {}
 
-    static DescribeClusterResponse toProto(ClusterView view, String version) {
+    static DescribeClusterResponse toProto(ClusterView view, String version, String commit) {
         DescribeClusterResponse.Builder response = DescribeClusterResponse.newBuilder()
                 .setClusterId(view.clusterId())
                 .setNodeId(view.nodeId())
@@ -44,6 +44,7 @@ final class ViewCodec {
                 .setSecurity(toProto(view.security()))
                 .addAllWarnings(view.warnings())
                 .setVersion(version)
+                .setCommit(commit)
                 .setMaxBatchBytes(view.maxBatchBytes())
                 .setFeatureLevel(view.featureLevel());
         view.clock().ifPresent(clock -> response.setClock(toProto(clock)));

@@ -141,7 +141,7 @@ class ClientServicesTest {
                         unread)
                 .addService(guard.forClients(ServerInterceptors.intercept(log, gate)))
                 .addService(guard.forClients(ServerInterceptors.intercept(new TopicGrpcService(), gate)))
-                .addService(guard.forClients(ServerInterceptors.intercept(new ClusterGrpcService("1.2"), gate)))
+                .addService(guard.forClients(ServerInterceptors.intercept(new ClusterGrpcService("1.2", "abc"), gate)))
                 .build()
                 .start();
         gate.open();
@@ -1077,6 +1077,7 @@ class ClientServicesTest {
 
             assertEquals("cluster", cluster.getClusterId());
             assertEquals("1.2", cluster.getVersion());
+            assertEquals("abc", cluster.getCommit());
             assertEquals(NodeState.NODE_STATE_UP, cluster.getNodes(0).getState());
             assertFalse(cluster.getNodes(1).hasLastContactMs());
             assertEquals(ReplicaRole.REPLICA_ROLE_LEADER, cluster.getMetadata().getRole());
