@@ -10,6 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
+import com.tngtech.archunit.core.domain.JavaCodeUnitAccess;
+import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.domain.JavaType;
@@ -19,6 +21,7 @@ import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
@@ -55,6 +58,20 @@ class ArchitectureTest {
 
     /** The internal packages of the log store. Each uses only those before it. */
     private static final List<String> LOG_STORE = List.of("format", "write", "journal", "recovery", "log", "inspect");
+
+    private static final String PROTOCOLS = "io.quorate.node.protocol..";
+
+    /** Methods that show all names, or move records without a quota. */
+    private static final List<String> UNGUARDED = List.of(
+            "NodeApi.view",
+            "NodeApi.viewOf",
+            "NodeApi.groups",
+            "NodeApi.openAppend",
+            "NodeApi.read",
+            "AccessState.rules",
+            "AccessState.rulesOf",
+            "AccessState.decide",
+            "AccessState.image");
 
     private static final String[] GRPC_AND_PROTOBUF = {
         "io.grpc..", "com.google.protobuf..", "io.quorate.v1..", "io.quorate.internal.v1.."
@@ -195,7 +212,7 @@ class ArchitectureTest {
     @TestFactory
     @DisplayName("a node is a core with protocols around it:")
     Stream<DynamicTest> node() {
-        String[] belowProtocols = floors(0, FLOORS.indexOf("io.quorate.node.protocol.."));
+        String[] belowProtocols = floors(0, FLOORS.indexOf(PROTOCOLS));
         return Stream.of(
                 rule(
                         "no floor below the protocols uses gRPC, Netty or Jetty",
@@ -237,6 +254,75 @@ class ArchitectureTest {
                                 .accessField(System.class, "out")
                                 .orShould()
                                 .accessField(System.class, "err")));
+    }
+
+    @TestFactory
+    @DisplayName("a protocol reaches the node only through the door:")
+    Stream<DynamicTest> door() {
+        return Stream.of(
+                rule(
+                        "it cannot be given the node or its users, and keeps neither",
+                        noClasses().that().resideInAPackage(PROTOCOLS).should(holdTheNode())),
+                rule(
+                        "only a Grant gives them to it",
+                        protocolsCallNone(
+                                "gives the node",
+                                call -> isNode(call.getTarget().getRawReturnType())
+                                        && !call.getTargetOwner()
+                                                .getSimpleName()
+                                                .equals("Grant"))),
+                rule(
+                        "it asks the Grant for answers with names, and the Door for appends and reads",
+                        protocolsCallNone(
+                                "skips a filter or a quota",
+                                call -> UNGUARDED.contains(
+                                        call.getTargetOwner().getSimpleName() + "." + call.getName()))),
+                rule(
+                        "only the peer port may name a caller without credentials",
+                        noClasses()
+                                .that()
+                                .resideInAPackage(PROTOCOLS)
+                                .and()
+                                .doNotHaveSimpleName("ForwardedCaller")
+                                .should()
+                                .accessTargetWhere(describe(
+                                        "makes forwarded credentials",
+                                        access -> access.getName().equals("<init>")
+                                                && access.getTargetOwner()
+                                                        .getName()
+                                                        .endsWith("Credentials$Forwarded")))));
+    }
+
+    private static boolean isNode(JavaClass type) {
+        return type.getPackageName().startsWith("io.quorate.node")
+                && Set.of("NodeApi", "NodeRuntime", "Security").contains(type.getSimpleName());
+    }
+
+    /** Method references count as calls. */
+    private static ArchRule protocolsCallNone(String what, Predicate<JavaCodeUnitAccess<?>> forbidden) {
+        return noClasses()
+                .that()
+                .resideInAPackage(PROTOCOLS)
+                .should()
+                .accessTargetWhere(describe(
+                        what,
+                        access -> access instanceof JavaCodeUnitAccess<?> call
+                                && !call.getTargetOwner().equals(call.getOriginOwner())
+                                && forbidden.test(call)));
+    }
+
+    private static ArchCondition<JavaClass> holdTheNode() {
+        return new ArchCondition<>("have the node in a field or in a parameter of a constructor") {
+            @Override
+            public void check(JavaClass type, ConditionEvents events) {
+                Stream.concat(
+                                type.getFields().stream().map(JavaField::getType),
+                                type.getConstructors().stream().flatMap(made -> made.getParameterTypes().stream()))
+                        .filter(held -> held.getAllInvolvedRawTypes().stream().anyMatch(ArchitectureTest::isNode))
+                        .forEach(held -> events.add(
+                                SimpleConditionEvent.satisfied(type, type.getName() + " holds " + held.getName())));
+            }
+        };
     }
 
     @TestFactory
