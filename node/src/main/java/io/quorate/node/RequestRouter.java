@@ -56,6 +56,9 @@ import org.slf4j.LoggerFactory;
 final class RequestRouter implements NodeApi {
     private static final Logger LOG = LoggerFactory.getLogger(RequestRouter.class);
 
+    /** How long a request for an unknown partition waits for the registry. After a second, clients leave the node. */
+    private static final long NEW_TOPIC_MILLIS = 800;
+
     private final GuardedLoop loop;
     private final NodeId self;
     private final MetadataService metadata;
@@ -235,7 +238,7 @@ final class RequestRouter implements NodeApi {
             then.accept(Optional.empty());
             return;
         }
-        loop.run(() -> metadata.whenCurrent(current -> {
+        loop.run(() -> metadata.whenCurrent(NEW_TOPIC_MILLIS, current -> {
             boolean unsure = !current && mayBeNew(partition);
             tell(then, unsure ? Optional.of(PartitionRefusals.mayBeNew(partition)) : Optional.empty());
         }));

@@ -24,9 +24,6 @@ import java.util.function.Consumer;
 final class CatchUp {
     static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** How long a listing waits. Operators need it most when the metadata leader does not answer. */
-    private static final long BRIEF_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
     /** One question, and the requests that wait for its answer. */
     private final class Question implements ReadBarrier.Reader {
         private final List<Consumer<Boolean>> asking = new ArrayList<>();
@@ -66,19 +63,16 @@ final class CatchUp {
         }
     }
 
-    /** Runs {@code then} once: when the registry is current, or after {@link #BRIEF_NANOS}. */
-    void awaitBriefly(Runnable then) {
+    /** Like {@link #await(Consumer)}, but stops waiting after this time. */
+    void await(long limitMillis, Consumer<Boolean> then) {
         AtomicBoolean done = new AtomicBoolean();
-        Runnable once = () -> {
+        Consumer<Boolean> once = current -> {
             if (!done.getAndSet(true)) {
-                then.run();
+                then.accept(current);
             }
         };
-        EventLoop.Timer late = loop.schedule(BRIEF_NANOS, once);
-        await(current -> {
-            late.cancel();
-            once.run();
-        });
+        EventLoop.Timer late = loop.schedule(TimeUnit.MILLISECONDS.toNanos(limitMillis), () -> once.accept(false));
+        await(once.andThen(current -> late.cancel()));
     }
 
     private void askNext() {

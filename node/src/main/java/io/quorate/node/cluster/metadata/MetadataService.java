@@ -47,6 +47,9 @@ import java.util.function.Function;
  * noticing would check against an outdated registry. Event loop only.
  */
 public final class MetadataService implements ReplicaListener {
+    /** How long a listing waits. Operators need it most when the metadata leader does not answer. */
+    private static final long LISTING_MILLIS = 250;
+
     /** Follows the changes of the registry. Called on every node, on the event loop. */
     public interface Listener {
         /** Topics or nodes have changed; called once for any number of changes that were applied together. */
@@ -337,9 +340,14 @@ public final class MetadataService implements ReplicaListener {
         catchUp.await(then);
     }
 
-    /** Like {@link #whenCurrent}, for an answer that is better a little old than late. */
+    /** Like {@link #whenCurrent(Consumer)}, for a caller that cannot wait as long as Raft does. */
+    public void whenCurrent(long limitMillis, Consumer<Boolean> then) {
+        catchUp.await(limitMillis, then);
+    }
+
+    /** Like {@link #whenCurrent(Consumer)}, for an answer that is better a little old than late. */
     public void whenCurrentOrLate(Runnable then) {
-        catchUp.awaitBriefly(then);
+        whenCurrent(LISTING_MILLIS, current -> then.run());
     }
 
     /** Runs the {@link ClusterReconciler} if this node leads the metadata group. */
