@@ -326,6 +326,30 @@ class ArchitectureTest {
     }
 
     @TestFactory
+    @DisplayName("only its owner names an internal topic; all other code asks the table:")
+    Stream<DynamicTest> internalTopics() {
+        return Stream.of(
+                onlyOwnerNames("GROUPS", "io.quorate.node.api.GroupApi", "io.quorate.node.cluster.coordinator.."),
+                onlyOwnerNames(
+                        "AUDIT", "io.quorate.node.cluster.security.AuditEvent", "io.quorate.node.cluster.security.."));
+    }
+
+    /** @param alias the class that has the topic's name as its field TOPIC */
+    private static DynamicTest onlyOwnerNames(String row, String alias, String owner) {
+        return rule(
+                row,
+                noClasses()
+                        .that()
+                        .resideInAPackage("io.quorate.node..")
+                        .and()
+                        .resideOutsideOfPackages("io.quorate.node.api", owner)
+                        .should()
+                        .accessField("io.quorate.node.api.InternalTopic", row)
+                        .orShould()
+                        .accessField(alias, "TOPIC"));
+    }
+
+    @TestFactory
     @DisplayName("each part of replication uses only the parts before it:")
     Stream<DynamicTest> replicationIsLayered() {
         return layers("io.quorate.node.replication", REPLICATION);

@@ -7,6 +7,7 @@ import io.quorate.logstore.StorageException;
 import io.quorate.node.NodeRuntime.Seams;
 import io.quorate.node.NodeTimers.Job;
 import io.quorate.node.api.ClusterView.SpaceLevel;
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.OwnStamps;
@@ -23,7 +24,6 @@ import io.quorate.node.cluster.metadata.Leaders;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.Peers;
-import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.cluster.security.runtime.AccessHistory;
 import io.quorate.node.cluster.security.runtime.LocalSecurity;
 import io.quorate.node.cluster.security.runtime.SecurityDuties;
@@ -309,7 +309,7 @@ final class AdmittedNode {
                 new ObservedRequests(loop.clock(), observer),
                 groups.api(),
                 security);
-        duties = security.begin(context, metadata, questions, history, router::openAudit, seams.prng());
+        duties = security.begin(context, metadata, questions, history, router::openInternal, seams.prng());
     }
 
     private MetadataService openRegistry(
@@ -554,8 +554,8 @@ final class AdmittedNode {
             });
             metadata.keepUp();
         } else {
-            for (String internal : TopicName.INTERNAL) {
-                registry().topic(internal).ifPresent(topic -> topic.partitions()
+            for (InternalTopic internal : InternalTopic.ALL) {
+                registry().topic(internal.topic()).ifPresent(topic -> topic.partitions()
                         .forEach(partition -> replicas.driveGrowth(partition.groupId())));
             }
         }

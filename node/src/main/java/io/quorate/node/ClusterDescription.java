@@ -2,6 +2,7 @@
 package io.quorate.node;
 
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.admission.Absence;
@@ -13,8 +14,6 @@ import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.cluster.metadata.TopicState;
-import io.quorate.node.cluster.security.AuditEvent;
-import io.quorate.node.cluster.security.runtime.AuditQueue;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.repair.Scrubber;
@@ -24,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -189,9 +189,11 @@ final class ClusterDescription {
 
     /** Returns the size of the largest batch that the topic accepts, in bytes. */
     private static long maxBatchBytes(NodeSettings settings, TopicState topic) {
-        if (topic.name().equals(AuditEvent.TOPIC)) {
-            // A low limit for clients must not silence the audit log.
-            return AuditQueue.MAX_BATCH_BYTES;
+        OptionalInt own = InternalTopic.named(topic.name())
+                .map(InternalTopic::maxBatchBytes)
+                .orElse(OptionalInt.empty());
+        if (own.isPresent()) {
+            return own.getAsInt();
         }
         long ofTopic = topic.settings().get(TopicSetting.MAX_BATCH_BYTES);
         return ofTopic == 0 ? settings.maxBatchBytes() : Math.min(ofTopic, settings.maxTopicBatchBytes());

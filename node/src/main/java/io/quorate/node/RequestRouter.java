@@ -26,7 +26,6 @@ import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.cluster.metadata.TopicState;
-import io.quorate.node.cluster.security.AuditEvent;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
@@ -107,10 +106,9 @@ final class RequestRouter implements NodeApi {
         return requests.answered(guarded(() -> withWritable(partition, replica -> openObserved(replica, generation))));
     }
 
-    /** Opens a partition of the audit log for the nodes' own events. */
-    Result<AppendTarget> openAudit(int partition) {
-        return withReplica(
-                new TopicPartition(AuditEvent.TOPIC, partition), replica -> replica.openAppend(OptionalLong.empty()));
+    /** Opens a partition of an internal topic for the nodes' own records. */
+    Result<AppendTarget> openInternal(TopicPartition partition) {
+        return withOpenReplica(partition, whyNoRegistry(), replica -> replica.openAppend(OptionalLong.empty()));
     }
 
     private Result<AppendTarget> openObserved(PartitionReplica replica, OptionalLong generation) {
@@ -225,8 +223,8 @@ final class RequestRouter implements NodeApi {
     }
 
     private Result<TopicState> findTopic(String topic) {
-        // Operators may look at the internal topic, but not at its log.
-        Optional<Refusal> refusal = topic.equals(GroupApi.TOPIC) ? whyNoRegistry() : whyNoLookup(topic);
+        // Operators may look at an internal topic even if they may not read its log.
+        Optional<Refusal> refusal = TopicName.isInternal(topic) ? whyNoRegistry() : whyNoLookup(topic);
         return refusal.isPresent()
                 ? new Result.Refused<>(refusal.get())
                 : metadata.registry().findTopic(topic);
@@ -339,12 +337,16 @@ final class RequestRouter implements NodeApi {
     }
 
     private <T> Result<T> withWritable(TopicPartition partition, Function<PartitionReplica, Result<T>> request) {
-        Optional<Refusal> readOnly = TopicName.checkNotAudit(partition.topic());
-        return readOnly.isPresent() ? new Result.Refused<>(readOnly.get()) : withReplica(partition, request);
+        Optional<Refusal> badName = TopicName.checkChangeable(partition.topic());
+        return withOpenReplica(partition, badName.isPresent() ? badName : whyNoRegistry(), request);
     }
 
     private <T> Result<T> withReplica(TopicPartition partition, Function<PartitionReplica, Result<T>> request) {
-        Optional<Refusal> refusal = whyNoLookup(partition.topic());
+        return withOpenReplica(partition, whyNoLookup(partition.topic()), request);
+    }
+
+    private <T> Result<T> withOpenReplica(
+            TopicPartition partition, Optional<Refusal> refusal, Function<PartitionReplica, Result<T>> request) {
         if (refusal.isPresent()) {
             return new Result.Refused<>(refusal.get());
         }

@@ -3,12 +3,12 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.base.CliException;
 import io.quorate.client.QuorateClient;
-import io.quorate.node.api.GroupApi;
-import io.quorate.node.cluster.security.AuditEvent;
+import io.quorate.node.api.InternalTopic;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * {@code orders/3@1200}.
  */
 public record PartitionTarget(String topic, OptionalInt partition, OptionalLong offset) {
-    private static final String INTERNAL = GroupApi.TOPIC + "|" + AuditEvent.TOPIC;
+    private static final String INTERNAL =
+            InternalTopic.ALL.stream().map(InternalTopic::topic).collect(Collectors.joining("|"));
     private static final Pattern FORM =
             Pattern.compile("(" + INTERNAL + "|[^/@]+)(?:/([0-9]{1,9}))?(?:@([0-9]{1,18}))?");
 

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  */
 public interface GroupApi {
     /** The internal topic that stores the groups. No topic of a user can have this name. */
-    String TOPIC = "@groups";
+    String TOPIC = InternalTopic.GROUPS.topic();
 
     /**
      * The node that coordinates a group.

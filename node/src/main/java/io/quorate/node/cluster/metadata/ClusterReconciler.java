@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.cluster.metadata.NodeRecord.State;
@@ -219,7 +220,7 @@ final class ClusterReconciler {
     /** Gives each partition the number of replicas of its topic. That of internal topics follows the cluster's size. */
     private void resize() {
         int ofInternal = MetadataLimits.groupsReplicationFactor(holders().size());
-        TopicName.INTERNAL.forEach(name -> registry.topic(name).ifPresent(topic -> resize(topic, ofInternal)));
+        InternalTopic.ALL.forEach(row -> registry.topic(row.topic()).ifPresent(topic -> resize(topic, ofInternal)));
         registry.topicsToResize().forEach(topic -> resize(topic, topic.replicationFactor()));
     }
 

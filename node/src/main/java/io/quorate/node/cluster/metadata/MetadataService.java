@@ -3,7 +3,7 @@ package io.quorate.node.cluster.metadata;
 
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
-import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -208,15 +208,11 @@ public final class MetadataService implements ReplicaListener {
                         () -> create(topic, partitions, copies, settings, answer));
     }
 
-    /** Creates the internal topic of the consumer groups. Only if that feature is on. */
-    public void createGroupsTopic(int partitions, Consumer<Outcome> answer) {
-        createInternalTopic(GroupApi.TOPIC, partitions, TopicSettings.DEFAULT, answer);
-    }
-
     /** Creates a topic whose replication follows the size of the cluster. Only if its feature is on. */
-    public void createInternalTopic(String topic, int partitions, TopicSettings settings, Consumer<Outcome> answer) {
+    public void createInternalTopic(
+            InternalTopic topic, int partitions, TopicSettings settings, Consumer<Outcome> answer) {
         int copies = MetadataLimits.groupsReplicationFactor(reconciler.holders().size());
-        create(topic, partitions, copies, settings, answer);
+        create(topic.topic(), partitions, copies, settings, answer);
     }
 
     private void create(String topic, int partitions, int copies, TopicSettings settings, Consumer<Outcome> answer) {

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
-import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.cluster.security.AuditEvent;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -16,42 +14,24 @@ public final class TopicName {
     /** How many characters of an invalid name the refusal quotes. */
     private static final int QUOTED_LENGTH = 40;
 
-    /** The topics that the cluster keeps for itself. */
-    public static final List<String> INTERNAL = List.of(GroupApi.TOPIC, AuditEvent.TOPIC);
-
     private TopicName() {}
 
     public static boolean isInternal(String name) {
-        return INTERNAL.contains(name);
+        return InternalTopic.named(name).isPresent();
     }
 
     /** Returns a refusal if clients cannot create, write, trim, alter or delete a topic with this name. */
     public static Optional<Refusal> checkChangeable(String name) {
-        return checkNotAudit(name).or(() -> check(name));
-    }
-
-    /** Returns a refusal for the audit log, which clients can only read. */
-    public static Optional<Refusal> checkNotAudit(String name) {
-        return name.equals(AuditEvent.TOPIC)
-                ? Optional.of(Refusal.of(
-                                Reason.INVALID_ARGUMENT,
-                                "topic \"" + name + "\" is the audit log: it can be read, but not changed")
-                        .with("field", "topic"))
-                : Optional.empty();
+        Optional<InternalTopic> internal = InternalTopic.named(name);
+        return internal.isPresent() ? Optional.of(internal.get().whyNotChangeable()) : check(name);
     }
 
     /** Returns a refusal if clients cannot read a topic with this name. */
     public static Optional<Refusal> check(String name) {
-        if (name.equals(AuditEvent.TOPIC)) {
-            return Optional.empty();
-        }
-        if (name.equals(GroupApi.TOPIC)) {
-            return Optional.of(Refusal.of(
-                            Reason.INVALID_ARGUMENT,
-                            "topic \"" + name + "\" is internal: it stores the consumer groups; use 'quorate group'")
-                    .with("field", "topic"));
-        }
-        return checkLike("topic", "topic name", MAX_LENGTH, name);
+        Optional<InternalTopic> internal = InternalTopic.named(name);
+        return internal.isPresent()
+                ? internal.get().whyNotReadable()
+                : checkLike("topic", "topic name", MAX_LENGTH, name);
     }
 
     /**

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.security;
 
+import io.quorate.node.api.InternalTopic;
+
 /**
  * An entry for the audit log. The texts may come from strangers: the log shortens and escapes them. They must not
  * contain a secret.
@@ -21,7 +23,7 @@ public record AuditEvent(
         String resource,
         String detail) {
     /** The internal topic of the audit log. */
-    public static final String TOPIC = "@audit";
+    public static final String TOPIC = InternalTopic.AUDIT.topic();
 
     /** An event without a credential. */
     public AuditEvent(Outcome outcome, String user, String address, String action, String resource, String detail) {

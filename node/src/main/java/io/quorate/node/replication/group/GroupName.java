@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.group;
 
-import io.quorate.node.api.GroupApi;
-
 /**
  * Identifies a Raft group.
  *
@@ -12,11 +10,6 @@ import io.quorate.node.api.GroupApi;
  */
 public record GroupName(long groupId, String topic, int partition) {
     public static final GroupName METADATA = new GroupName(0, "", 0);
-
-    /** Whether the group stores consumer groups instead of records. */
-    public boolean isCoordinator() {
-        return topic.equals(GroupApi.TOPIC);
-    }
 
     /** The name in messages, for example {@code orders/3}. */
     public String label() {

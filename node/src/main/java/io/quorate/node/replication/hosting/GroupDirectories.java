@@ -13,6 +13,7 @@ import io.quorate.logstore.WriteBuffer;
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.OpenLogs;
 import io.quorate.node.api.DirectoryAdvice;
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.seam.FileRoom;
@@ -22,6 +23,7 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
@@ -42,9 +44,6 @@ public final class GroupDirectories {
 
     /** The registry has small segments, because its log is small and every start reads all kept segments. */
     private static final int METADATA_SEGMENT_BYTES = 1 << 20;
-
-    /** A coordinator takes a snapshot for each segment, and a start applies the entries after the last one. */
-    private static final int COORDINATOR_SEGMENT_BYTES = 4 << 20;
 
     private final Disk disk;
     private final DataDirectory dataDirectory;
@@ -193,9 +192,10 @@ public final class GroupDirectories {
 
     /** Like {@link #openGroup}, for a partition. */
     GroupLog openPartition(GroupName name) {
-        return read(open(
-                name.groupId(),
-                name.isCoordinator() ? withSegmentsOf(COORDINATOR_SEGMENT_BYTES) : config.asOneOf(replicas)));
+        OptionalInt own = InternalTopic.named(name.topic())
+                .map(InternalTopic::maxSegmentBytes)
+                .orElse(OptionalInt.empty());
+        return read(open(name.groupId(), own.isPresent() ? withSegmentsOf(own.getAsInt()) : config.asOneOf(replicas)));
     }
 
     /** The tenures that decide whether a partition's log is opened, removed or set aside. */

@@ -4,6 +4,7 @@ package io.quorate.node.replication.hosting;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
@@ -92,7 +93,7 @@ public final class LocalReplicas {
     private boolean recycling = true;
     private Runnable onStopped = () -> {};
 
-    /** @param coordinators starts the replicas of the internal topic */
+    /** @param coordinators starts the replicas that store consumer groups */
     public LocalReplicas(
             ReplicaContext context,
             GroupDirectories directories,
@@ -235,9 +236,11 @@ public final class LocalReplicas {
                 recovered.store().recovered(),
                 prng.split());
         GroupName name = slot.wanted.name();
-        return name.isCoordinator()
-                ? coordinators.start(name, log, cores)
-                : new HostedPartition(new PartitionReplica(context, name, log, cores, slot.wanted.settings()));
+        return switch (InternalTopic.replicaOf(name.topic())) {
+            case PARTITION ->
+                new HostedPartition(new PartitionReplica(context, name, log, cores, slot.wanted.settings()));
+            case COORDINATOR -> coordinators.start(name, log, cores);
+        };
     }
 
     /** Closes a log for which no replica was started. */

@@ -6,6 +6,7 @@ import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LostEntry;
 import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.Snapshot;
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.partition.LossMarker;
@@ -42,9 +43,9 @@ record DamagedLog(GroupName name, LogStore store, long term, long committedIndex
         }
     }
 
-    /** The commands of a coordinator have no records, so their marker is an empty entry. */
+    /** In a log of commands, the marker is an empty entry. */
     private boolean mayBeMarker(LogEntry entry) {
-        return LossMarker.isOne(entry) || name.isCoordinator() && entry.type() == EntryType.NO_OP;
+        return LossMarker.isOne(entry) || !InternalTopic.holdsRecords(name.topic()) && entry.type() == EntryType.NO_OP;
     }
 
     /** Fills the first part of the damage; see {@link LogStore#repairPart}. */
@@ -84,7 +85,7 @@ record DamagedLog(GroupName name, LogStore store, long term, long committedIndex
         List<LostEntry> lost = List.of();
         if (damage.isOpenEnded() && hasWholePeer) {
             store.losses().giveUpEnd();
-        } else if (name.isCoordinator()) {
+        } else if (!InternalTopic.holdsRecords(name.topic())) {
             lost = store.losses().giveUpKnown(LossMarker::inPlaceOf);
         } else {
             lost = store.losses().giveUp(LossMarker::inPlaceOf);

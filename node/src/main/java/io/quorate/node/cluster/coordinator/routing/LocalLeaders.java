@@ -4,11 +4,13 @@ package io.quorate.node.cluster.coordinator.routing;
 import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupDescription.Summary;
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.Coordinator;
 import io.quorate.node.cluster.coordinator.CoordinatorReplica;
@@ -88,8 +90,10 @@ final class LocalLeaders {
     }
 
     private void createTopic(Consumer<Result<Boolean>> answer) {
-        metadata.createGroupsTopic(
+        metadata.createInternalTopic(
+                InternalTopic.GROUPS,
                 settings.partitions(),
+                TopicSettings.DEFAULT,
                 outcome -> answer.accept(
                         outcome instanceof Outcome.Refused refused
                                 ? notCreated(refused.refusal())
@@ -134,7 +138,7 @@ final class LocalLeaders {
     private void find(Place place, ReadConsistency consistency, Consumer<Result<FoundOffset>> answer) {
         Result<PartitionReplica> replica = catalog.name(place.partition())
                 .map(LocalLeaders::nameOf)
-                .filter(name -> !name.isCoordinator())
+                .filter(name -> InternalTopic.holdsRecords(name.topic()))
                 .map(replicas::find)
                 .orElseGet(() -> Attempts.later("this node does not know the partition"));
         replica.orRefuse(

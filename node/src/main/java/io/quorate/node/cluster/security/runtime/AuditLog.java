@@ -3,9 +3,11 @@ package io.quorate.node.cluster.security.runtime;
 
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.ask.Questions;
@@ -22,7 +24,7 @@ import io.quorate.raft.log.NodeId;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,7 +71,7 @@ final class AuditLog {
     private final ReplicaContext node;
     private final MetadataService metadata;
     private final Questions questions;
-    private final IntFunction<Result<AppendTarget>> open;
+    private final Function<TopicPartition, Result<AppendTarget>> open;
     private final Prng prng;
     private final Outbox actions;
     private final Outbox refusals;
@@ -89,7 +91,7 @@ final class AuditLog {
             ReplicaContext node,
             MetadataService metadata,
             Questions questions,
-            IntFunction<Result<AppendTarget>> open,
+            Function<TopicPartition, Result<AppendTarget>> open,
             Prng prng) {
         this.node = node;
         this.metadata = metadata;
@@ -170,7 +172,7 @@ final class AuditLog {
             return;
         }
         creating = true;
-        metadata.createInternalTopic(AuditEvent.TOPIC, outboxes.size(), RETENTION, outcome -> {
+        metadata.createInternalTopic(InternalTopic.AUDIT, outboxes.size(), RETENTION, outcome -> {
             creating = false;
             if (outcome instanceof Outcome.Refused refused
                     && !refused.refusal().reason().equals(creationRefusedAs)) {
@@ -205,7 +207,8 @@ final class AuditLog {
 
     /** Appends the batch of any node, if this node leads its partition. */
     void store(SecurityQuestion batch, Runnable onStored) {
-        if (open.apply(batch.subject()) instanceof Result.Ok<AppendTarget> target) {
+        if (open.apply(new TopicPartition(AuditEvent.TOPIC, batch.subject()))
+                instanceof Result.Ok<AppendTarget> target) {
             target.value().append(batch.content(), new AppendListener() {
                 @Override
                 public void onCommitted(long baseOffset, long generation, boolean duplicate) {

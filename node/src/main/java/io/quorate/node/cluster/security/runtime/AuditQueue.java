@@ -16,13 +16,11 @@ import java.util.Locale;
  * Audit events that wait to be stored, as JSON. A full queue drops new events. When it has room again, it adds a record
  * that says how many.
  */
-public final class AuditQueue {
-    /** No batch is larger: it ends with the record that crosses {@link #BATCH_BYTES}, and a record is below 32 KiB. */
-    public static final int MAX_BATCH_BYTES = 64 << 10;
-
+final class AuditQueue {
     static final int MAX_BYTES = 2 << 20;
     static final int MAX_FIELD_LENGTH = 256;
     private static final int MAX_DETAIL_LENGTH = 4_096;
+    /** A batch ends with the record that crosses this size. A record is below 32 KiB, so it fits the topic's limit. */
     private static final int BATCH_BYTES = 16 << 10;
 
     private record Line(long timeMillis, String json) {}

@@ -5,6 +5,7 @@ import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.security.AccessChange;
@@ -22,7 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.IntFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,7 +59,7 @@ public final class LocalSecurity implements Security {
             MetadataService metadata,
             Questions questions,
             AccessHistory history,
-            IntFunction<Result<AppendTarget>> openAudit,
+            Function<TopicPartition, Result<AppendTarget>> openAudit,
             Prng prng) {
         duties = new SecurityDuties(
                 node,

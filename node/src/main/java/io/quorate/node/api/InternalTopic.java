@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.api;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * The topics that the cluster keeps for itself. Their names begin with "@", which no user's topic can. Clients can
+ * describe them but not change them, and their number of replicas follows the size of the cluster.
+ *
+ * <p>Earlier releases take an unknown row for an ordinary topic, so create a new topic only once its feature is on.
+ */
+public enum InternalTopic {
+    /** A coordinator takes a snapshot for each segment, and a start applies the entries after the last one. */
+    GROUPS(
+            "@groups",
+            "is internal: it stores the consumer groups; use 'quorate group'",
+            Readers.NOBODY,
+            ReplicaKind.COORDINATOR,
+            OptionalInt.empty(),
+            OptionalInt.of(4 << 20)),
+
+    /** It has its own batch limit, because a low limit for clients must not silence the audit log. */
+    AUDIT(
+            "@audit",
+            "is the audit log: it can be read, but not changed",
+            Readers.NAMED_BY_RULE,
+            ReplicaKind.PARTITION,
+            OptionalInt.of(64 << 10),
+            OptionalInt.empty());
+
+    /** The clients that may read the topic. */
+    public enum Readers {
+        NOBODY,
+        /** Those with a rule for exactly this topic; no prefix covers it. Only for a {@link ReplicaKind#PARTITION}. */
+        NAMED_BY_RULE
+    }
+
+    /** The replica that runs each partition of the topic. */
+    public enum ReplicaKind {
+        /** Stores records, as for a user's topic. The logs of all other kinds hold commands. */
+        PARTITION,
+        COORDINATOR
+    }
+
+    public static final List<InternalTopic> ALL = List.of(values());
+
+    private final String topic;
+    private final String purpose;
+    private final Readers readers;
+    private final ReplicaKind replica;
+    private final OptionalInt maxBatchBytes;
+    private final OptionalInt maxSegmentBytes;
+
+    /** @param purpose follows the topic's name in a refusal */
+    InternalTopic(
+            String topic,
+            String purpose,
+            Readers readers,
+            ReplicaKind replica,
+            OptionalInt maxBatchBytes,
+            OptionalInt maxSegmentBytes) {
+        this.topic = topic;
+        this.purpose = purpose;
+        this.readers = readers;
+        this.replica = replica;
+        this.maxBatchBytes = maxBatchBytes;
+        this.maxSegmentBytes = maxSegmentBytes;
+    }
+
+    /** Empty for a user's topic. Appends and reads call this, so that case is quick. */
+    public static Optional<InternalTopic> named(String topic) {
+        return topic.startsWith("@")
+                ? ALL.stream().filter(row -> row.topic.equals(topic)).findFirst()
+                : Optional.empty();
+    }
+
+    /** Takes the name of any topic. */
+    public static ReplicaKind replicaOf(String topic) {
+        return named(topic).map(row -> row.replica).orElse(ReplicaKind.PARTITION);
+    }
+
+    /** Takes the name of any topic. */
+    public static boolean holdsRecords(String topic) {
+        return replicaOf(topic) == ReplicaKind.PARTITION;
+    }
+
+    public String topic() {
+        return topic;
+    }
+
+    /** Empty if the node's limit applies. */
+    public OptionalInt maxBatchBytes() {
+        return maxBatchBytes;
+    }
+
+    /** Empty if the segments are as large as those of a user's topic. */
+    public OptionalInt maxSegmentBytes() {
+        return maxSegmentBytes;
+    }
+
+    public Refusal whyNotChangeable() {
+        return Refusal.of(Refusal.Reason.INVALID_ARGUMENT, "topic \"" + topic + "\" " + purpose)
+                .with("field", "topic");
+    }
+
+    /** Empty if the rules decide who may read the topic. */
+    public Optional<Refusal> whyNotReadable() {
+        return readers == Readers.NOBODY ? Optional.of(whyNotChangeable()) : Optional.empty();
+    }
+}
