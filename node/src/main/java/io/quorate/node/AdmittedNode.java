@@ -2,13 +2,13 @@
 package io.quorate.node;
 
 import io.quorate.logstore.DataDirectory;
-import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.NodeRuntime.Seams;
 import io.quorate.node.NodeTimers.Job;
 import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.OwnStamps;
 import io.quorate.node.cluster.admission.PeerGuard;
@@ -36,7 +36,6 @@ import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.ReplicaObserver;
-import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.node.replication.hosting.LeaderBalancer;
 import io.quorate.node.replication.hosting.LocalReplicas;
@@ -148,6 +147,7 @@ final class AdmittedNode {
             Contacts contacts,
             PeerGuard guard,
             LocalSecurity security,
+            NodeWarnings warnings,
             Consumer<String> onEntriesMissing) {
         this.settings = settings;
         this.loop = loop;
@@ -303,7 +303,8 @@ final class AdmittedNode {
                         journal.lag(),
                         time,
                         guard::absence,
-                        security::view),
+                        security::view,
+                        warnings),
                 recorder,
                 time,
                 new ObservedRequests(loop.clock(), observer),

@@ -3,6 +3,7 @@ package io.quorate.node;
 
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.InternalTopic;
+import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.admission.Absence;
@@ -41,6 +42,7 @@ final class ClusterDescription {
     private final ClusterClock time;
     private final Function<NodeId, Optional<Absence>> absences;
     private final Supplier<ClusterView.SecurityView> security;
+    private final NodeWarnings warnings;
 
     /** @param absences says why a node is not admitted; empty if it is admitted or has sent no status */
     ClusterDescription(
@@ -54,7 +56,8 @@ final class ClusterDescription {
             FollowerLag lag,
             ClusterClock time,
             Function<NodeId, Optional<Absence>> absences,
-            Supplier<ClusterView.SecurityView> security) {
+            Supplier<ClusterView.SecurityView> security,
+            NodeWarnings warnings) {
         this.settings = settings;
         this.metadata = metadata;
         this.replicas = replicas;
@@ -66,6 +69,7 @@ final class ClusterDescription {
         this.time = time;
         this.absences = absences;
         this.security = security;
+        this.warnings = warnings;
     }
 
     ClusterView view() {
@@ -111,7 +115,8 @@ final class ClusterDescription {
                 metadata.registry().featureLevel(),
                 Optional.of(time.view()),
                 internalTopics,
-                security.get());
+                security.get(),
+                warnings.all());
     }
 
     private String peerAddress(NodeId node) {

@@ -132,7 +132,10 @@ public final class NodeRuntime {
         }
     }
 
-    /** Returns the API for clients, which is the same object until the node stops. Call {@link #start} first. */
+    /**
+     * Returns the API for clients. Ask again after each wait: a node that is admitted, or stops serving, answers with
+     * another one. Call {@link #start} first.
+     */
     public NodeApi api() {
         return started().api();
     }

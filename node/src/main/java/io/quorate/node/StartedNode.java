@@ -76,10 +76,13 @@ final class StartedNode implements Transport.Receiver {
     private final PeerGuard guard;
     private final MutualTrust trust;
     private final LocalSecurity security;
-    private final SwitchableApi api;
+    private final NodeWarnings warnings;
     private final FounderWatch founder;
     private final SetAsideWarning setAside;
     private Candidacy candidacy;
+
+    /** The {@link AdmittedNode}'s while the node can serve, and otherwise one that refuses. */
+    private NodeApi api;
 
     /** Null until admission. It is kept after a withdrawal, because its registry still says which peers exist. */
     private @Nullable AdmittedNode admitted;
@@ -96,6 +99,7 @@ final class StartedNode implements Transport.Receiver {
         this.settings = settings;
         this.seams = seams;
         this.directory = directory;
+        this.warnings = warnings;
         NodeId self = settings.nodeId();
         loop = new GuardedLoop(seams.loop(), seams.onFatal());
         timers = new NodeTimers(loop);
@@ -130,7 +134,7 @@ final class StartedNode implements Transport.Receiver {
         candidacy = firstCandidacy(known);
         trust = new MutualTrust(self, loop.clock(), guard::isStranger, peers::isUp);
         security = new LocalSecurity(self, loop, setup);
-        api = new SwitchableApi(unadmittedApi(), warnings);
+        api = unadmittedApi();
     }
 
     /**
@@ -296,6 +300,7 @@ final class StartedNode implements Transport.Receiver {
                 settings,
                 peers,
                 security::view,
+                warnings,
                 () -> trust.whyTurnedAway().orElseGet(candidacy::waitsFor),
                 () -> trust.whyTurnedAway().isPresent() || candidacy.isBarred());
     }
@@ -325,11 +330,12 @@ final class StartedNode implements Transport.Receiver {
                     contacts,
                     guard,
                     security,
+                    warnings,
                     this::onEntriesMissing);
             // Assigned first, because the contacts read the registry through this field while the node starts.
             admitted = node;
             node.start();
-            api.switchTo(node.api());
+            api = node.api();
         } catch (UnreadableLogException unreadable) {
             throw new StorageException(
                     seams.dataDirectory(), "this release cannot read the cluster's registry", unreadable);
@@ -337,7 +343,7 @@ final class StartedNode implements Transport.Receiver {
             String why =
                     "node " + settings.nodeId().value() + " cannot start yet and will retry: " + shortage.getMessage();
             LOG.warn("{}", why);
-            api.switchTo(new UnadmittedNode(settings, peers, security::view, () -> why, () -> false));
+            api = new UnadmittedNode(settings, peers, security::view, warnings, () -> why, () -> false);
             timers.schedule(Job.OPEN_RETRY, OPEN_RETRY_MILLIS, () -> openReplicas(this::gossip));
             return;
         }
@@ -403,7 +409,7 @@ final class StartedNode implements Transport.Receiver {
     private void withdraw(AdmittedNode node, Candidacy next, String evidence) {
         candidacy = next;
         LOG.error("{} ({})", candidacy.waitsFor(), evidence);
-        api.switchTo(unadmittedApi());
+        api = unadmittedApi();
         node.withdraw(evidence);
         gossip();
     }
@@ -421,10 +427,10 @@ final class StartedNode implements Transport.Receiver {
         whyIsolated = why;
         if (why.isPresent()) {
             LOG.error("{}", why.get());
-            api.switchTo(new UnadmittedNode(settings, peers, security::view, why::get, () -> true));
+            api = new UnadmittedNode(settings, peers, security::view, warnings, why::get, () -> true);
         } else {
             LOG.info("node {} can work with a majority again", settings.nodeId().value());
-            api.switchTo(node.api());
+            api = node.api();
         }
     }
 

@@ -11,6 +11,7 @@ import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
@@ -37,6 +38,7 @@ final class UnadmittedNode implements NodeApi {
     private final NodeSettings settings;
     private final Peers peers;
     private final Supplier<ClusterView.SecurityView> security;
+    private final NodeWarnings warnings;
     private final Supplier<String> why;
     private final BooleanSupplier barred;
 
@@ -48,11 +50,13 @@ final class UnadmittedNode implements NodeApi {
             NodeSettings settings,
             Peers peers,
             Supplier<ClusterView.SecurityView> security,
+            NodeWarnings warnings,
             Supplier<String> why,
             BooleanSupplier barred) {
         this.settings = settings;
         this.peers = peers;
         this.security = security;
+        this.warnings = warnings;
         this.why = why;
         this.barred = barred;
     }
@@ -171,7 +175,8 @@ final class UnadmittedNode implements NodeApi {
                         new ClusterView.DiskView(0, false, ClusterView.SpaceLevel.PLENTY, -1),
                         ClusterView.ScrubView.OFF,
                         settings.maxBatchBytes())
-                .with(security.get());
+                .with(security.get())
+                .withWarnings(warnings.all());
     }
 
     @Override

@@ -324,7 +324,7 @@ public final class QuorateServer implements AutoCloseable {
         return requireNonNull(runtime);
     }
 
-    /** The node behind the ports. Event loop only. */
+    /** The node behind the ports, as it is now: see {@link NodeRuntime#api}. Event loop only. */
     public NodeApi api() {
         return runtime().api();
     }
