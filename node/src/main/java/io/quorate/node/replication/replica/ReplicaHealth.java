@@ -11,6 +11,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -45,7 +46,6 @@ public final class ReplicaHealth {
     private final LogStore store;
     private final RaftEventLog log;
     private final RepairDesk repairs;
-    private final StuckLog stuck = new StuckLog();
 
     /** Replaced after a repair. */
     private ReadFaults readFaults;
@@ -54,6 +54,11 @@ public final class ReplicaHealth {
     private State state = State.RUNNING;
 
     private String failure = "";
+
+    /** Why the log could not be extended after {@link #stuckAt}. The reason expires when the log's end moves. */
+    private String stuckReason = "";
+
+    private EntryId stuckAt = EntryId.NONE;
 
     ReplicaHealth(Replica replica, RaftEventLog log) {
         this.replica = replica;
@@ -79,13 +84,17 @@ public final class ReplicaHealth {
 
     /** Whether the replica runs but cannot extend its log, because it gets entries that this release cannot read. */
     boolean isStuck() {
-        return state == State.RUNNING && !stuck.why(replica.core().lastEntry()).isEmpty();
+        return state == State.RUNNING && !whyStuck().isEmpty();
+    }
+
+    private String whyStuck() {
+        return replica.core().lastEntry().equals(stuckAt) ? stuckReason : "";
     }
 
     /** Why the replica has failed, is stuck or is in quarantine, with the progress of a repair; otherwise empty. */
     String failure() {
         if (state == State.RUNNING) {
-            return stuck.why(replica.core().lastEntry());
+            return whyStuck();
         }
         return repairs.progress()
                 .map(progress -> failure + "; repair from the other replicas: " + progress)
@@ -175,10 +184,12 @@ public final class ReplicaHealth {
     /** Handles a message with entries that this release cannot read. They are neither stored nor acknowledged. */
     void stepUnreadable(PeerMessage.Unreadable message) {
         if (state == State.RUNNING) {
-            UnreadableLogException why =
-                    new UnreadableLogException(message.what() + ", which this release does not know;" + " start node "
-                            + context.self().value() + " with the release that the other nodes run");
-            if (stuck.note(replica.core().lastEntry(), String.valueOf(why.getMessage()))) {
+            String reason = message.what() + ", which this release does not know; start node "
+                    + context.self().value() + " with the release that the other nodes run";
+            if (!whyStuck().equals(reason)) {
+                stuckReason = reason;
+                stuckAt = replica.core().lastEntry();
+                UnreadableLogException why = new UnreadableLogException(reason);
                 log.stuck(why);
                 context.observer().onFailed(replica.name().groupId(), why);
             }
