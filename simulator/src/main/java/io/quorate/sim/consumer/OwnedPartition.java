@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import io.quorate.node.api.GroupMembers.Assigned;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
@@ -20,12 +21,15 @@ import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.workload.ClientPort;
 import io.quorate.sim.workload.Clients;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** A partition that a member has got. It reads a few records at a time, from any replica. */
 final class OwnedPartition {
     private static final int RECORDS_MAX = 200;
+    private static final long LONGEST_READ_MILLIS = 2_000;
 
     private final Assigned assigned;
     private final SimulatedGroup group;
@@ -33,6 +37,7 @@ final class OwnedPartition {
     private long position;
     private long committed;
     private boolean revoked;
+    private @Nullable Sink lastRead;
 
     OwnedPartition(Assigned assigned, SimulatedGroup group, Clients clients) {
         this.assigned = assigned;
@@ -76,6 +81,9 @@ final class OwnedPartition {
         if (revoked || isGone() || position == oracle().nextOffset()) {
             return;
         }
+        if (lastRead != null && !lastRead.isOver()) {
+            return;
+        }
         ClientPort port = clients.connect(0, prng);
         ReadSpec spec = new ReadSpec(
                 new ReadSpec.From.Offset(position),
@@ -84,9 +92,10 @@ final class OwnedPartition {
                 false,
                 ReadConsistency.LOCAL);
         Sink sink = new Sink(port, mayWork, new ReadChecker(oracle(), "a member of " + group.name(), position));
+        lastRead = sink;
         port.open(
                 Actions.read(name().topic()),
-                api -> api.read(name(), spec, sink).ifOkOrElse(session -> {}, sink::onRefused),
+                api -> api.read(name(), spec, sink).ifOkOrElse(session -> sink.session = session, sink::onRefused),
                 sink::onRefused);
     }
 
@@ -103,11 +112,26 @@ final class OwnedPartition {
         private final ClientPort port;
         private final BooleanSupplier mayWork;
         private final ReadChecker reader;
+        private final long begunMillis = clients.time().nowMillis();
+        private @Nullable ReadSession session;
+        private boolean ended;
 
         private Sink(ClientPort port, BooleanSupplier mayWork, ReadChecker reader) {
             this.port = port;
             this.mayWork = mayWork;
             this.reader = reader;
+        }
+
+        /**
+         * Whether the next read may start. Reads run one at a time, as in a real client: a slow disk would otherwise
+         * serve only reads whose records the member has got meanwhile. A read that takes too long is cancelled.
+         */
+        private boolean isOver() {
+            if (!ended && clients.time().nowMillis() - begunMillis > LONGEST_READ_MILLIS) {
+                ended = true;
+                port.hangUp(() -> Optional.ofNullable(session).ifPresent(ReadSession::cancel));
+            }
+            return ended || port.isReset();
         }
 
         private void advance(Runnable step) {
@@ -140,11 +164,12 @@ final class OwnedPartition {
 
         @Override
         public void onEnd(Marks marks) {
-            // The member's next step reads on.
+            ended = true;
         }
 
         @Override
         public void onRefused(Refusal refusal) {
+            ended = true;
             if (refusal.reason() == Reason.TRIMMED) {
                 clients.sightings().met(RareState.CONSUMER_OFFSET_WAS_TRIMMED);
                 advance(() -> reader.onTrimmed(
