@@ -333,6 +333,18 @@ class MembersTest {
                         Map.of("topic", "other")));
     }
 
+    @Test
+    @DisplayName("a replacement that names no successor is refused, and the registry goes on")
+    void noSuccessor() {
+        VirtualCluster cluster = VirtualCluster.started(3);
+
+        Refusal refusal = cluster.change(new ClusterChange.ReplaceNode(2, 0)).refusal();
+
+        assertEquals(Reason.INVALID_ARGUMENT, refusal.reason(), refusal.message());
+        assertEquals(Map.of("field", "by_node_id"), refusal.metadata());
+        cluster.topic("t");
+    }
+
     @ParameterizedTest(name = "{0} nodes")
     @ValueSource(ints = {1, 2})
     @DisplayName("a node that every majority needs is not advised to give up its directory for a readmission")

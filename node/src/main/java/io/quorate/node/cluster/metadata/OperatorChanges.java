@@ -112,12 +112,15 @@ final class OperatorChanges {
 
     private static Optional<NodeId> nodeId(int value, Request request) {
         if (value < 1 || value > MemberId.MAX_NODE) {
-            request.refuse(
-                    Refusal.of(Reason.INVALID_ARGUMENT, "a node's id is 1 to " + MemberId.MAX_NODE + ", not " + value)
-                            .with("field", "node_id"));
+            request.refuse(invalidId("node_id", value));
             return Optional.empty();
         }
         return Optional.of(new NodeId(value));
+    }
+
+    private static Refusal invalidId(String field, int value) {
+        return Refusal.of(Reason.INVALID_ARGUMENT, "a node's id is 1 to " + MemberId.MAX_NODE + ", not " + value)
+                .with("field", field);
     }
 
     private void add(ClusterChange.AddNode add, Request request) {
@@ -184,6 +187,10 @@ final class OperatorChanges {
         if (node.isEmpty()) {
             return;
         }
+        if (by.isPresent() && by.get() < 1) {
+            request.refuse(invalidId("by_node_id", by.get()));
+            return;
+        }
         NodeRecord known = registry.nodes().get(node.get());
         if (known == null) {
             request.refuse(NodeTable.unknown(node.get()));
@@ -196,7 +203,7 @@ final class OperatorChanges {
         List<NodeId> rest = new ArrayList<>(reconciler.holders());
         rest.remove(node.get());
         rest.removeAll(aboutToLeave);
-        if (by.isPresent() && !rest.contains(new NodeId(Math.max(1, by.get())))) {
+        if (by.isPresent() && !rest.contains(new NodeId(by.get()))) {
             request.refuse(
                     Reason.CHANGE_REFUSED,
                     by.get(),
