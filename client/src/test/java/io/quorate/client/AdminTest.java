@@ -119,6 +119,28 @@ class AdminTest {
     }
 
     @Test
+    @DisplayName("does not take a topic with other settings for the one whose creation got no answer")
+    void ambiguousCreationOfAnother() {
+        for (TopicOptions options : List.of(
+                TopicOptions.NONE.withRetention(Duration.ofDays(7)),
+                TopicOptions.NONE.withRetentionBytes(1 << 20),
+                TopicOptions.NONE.withMaxBatchBytes(1_234),
+                TopicOptions.NONE.withSetting("retention.ms", "7d"))) {
+            synchronized (cluster) {
+                cluster.node(1)
+                        .refusals
+                        .add(FakeCluster.refusal(Status.Code.UNAVAILABLE, "LEADERSHIP_LOST", "unknown", Map.of()));
+            }
+
+            QuorateException error = assertThrows(
+                    QuorateException.class, () -> client.admin().createTopic(FakeCluster.TOPIC, 2, 3, options));
+
+            assertEquals("TOPIC_EXISTS", error.reason(), options.toString());
+            assertEquals(Outcome.UNKNOWN, error.outcome());
+        }
+    }
+
+    @Test
     @DisplayName("waits for a majority, and succeeds if there is one in time")
     void waitsForMajority() {
         client.admin().describeCluster();

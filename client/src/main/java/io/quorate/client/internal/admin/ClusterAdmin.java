@@ -48,6 +48,7 @@ import io.quorate.v1.TrimRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -106,9 +107,20 @@ public final class ClusterAdmin implements AsyncAdmin {
         int replicationFactor = request.getReplicationFactor();
         return describeTopic(request.getTopic()).thenCompose(existing -> {
             boolean asAsked = (partitions == 0 || existing.partitions().size() == partitions)
-                    && (replicationFactor == 0 || existing.replicationFactor() == replicationFactor);
+                    && (replicationFactor == 0 || existing.replicationFactor() == replicationFactor)
+                    && hasSettings(existing, request);
             return asAsked ? completedFuture(existing) : failedFuture(refusal);
         });
+    }
+
+    /** Only a node can read a value such as "7d". So a value by name counts only if the answer has the same text. */
+    private static boolean hasSettings(TopicInfo topic, CreateTopicRequest request) {
+        TopicConfig config = request.getConfig();
+        Map<String, String> byName = request.getSettingsMap();
+        return (config.getMaxBatchBytes() == 0 || topic.maxBatchBytes() == config.getMaxBatchBytes())
+                && (byName.containsKey("retention.ms") || topic.retention().toMillis() == config.getRetentionMs())
+                && (byName.containsKey("retention.bytes") || topic.retentionBytes() == config.getRetentionBytes())
+                && topic.settings().entrySet().containsAll(byName.entrySet());
     }
 
     /** Later requests for this topic must not go to an earlier one of its name. */
