@@ -76,7 +76,7 @@ public final class Door {
         this.hashing = hashing;
         this.random = random;
         this.maxInflightBytes = maxInflightBytes;
-        this.streams = new Streams(node, loop, decoding);
+        this.streams = new Streams(openStreams, node, loop, decoding);
         this.unread = new UnreadBudget(maxUnreadBytes, loop);
     }
 
@@ -122,7 +122,8 @@ public final class Door {
     }
 
     /**
-     * Opens a session that appends to one partition, for as long as the caller may write to its topic.
+     * Opens a session that appends to one partition, for as long as the caller may write to its topic. Beyond the
+     * limits of {@link OpenStreams}, the outlet gets a refusal.
      *
      * @param generation the generation that the client expects; refused as FENCED if the partition has a newer one
      */
@@ -132,7 +133,8 @@ public final class Door {
     }
 
     /**
-     * Opens a read of one partition, for as long as the caller may read its topic.
+     * Opens a read of one partition, for as long as the caller may read its topic. Beyond the limits of
+     * {@link OpenStreams}, the outlet gets a refusal.
      *
      * @param account of {@link #unread}; the read reserves the memory for its responses there
      */

@@ -9,6 +9,7 @@ import static io.quorate.node.cluster.security.AccessChanges.user;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.door.stream.OpenStreams;
 import com.google.gson.JsonParser;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.TopicPartition;
@@ -126,6 +127,21 @@ class SecondProtocolTest {
 
         assertEquals(4_750, millisUntil(50), 500);
         assertTrue(ada.answers.stream().allMatch(line -> line.startsWith("record")));
+    }
+
+    @Test
+    @DisplayName("is refused a read or session beyond the limit of its connection, and has room after others have ended")
+    void limitsItsReadsAndSessions() {
+        IntStream.range(0, OpenStreams.MAX_LANES_PER_STREAM).forEach(i -> ada.send("read orders"));
+        assertEquals(List.of(), send());
+
+        assertEquals(List.of("refused read OVERLOADED"), send("read orders"));
+        assertEquals(List.of("refused append OVERLOADED"), send("append orders a"));
+
+        change(remove(READ));
+        assertEquals(OpenStreams.MAX_LANES_PER_STREAM, send().size());
+
+        assertEquals(List.of("appended 0"), send("append orders b"));
     }
 
     @Test

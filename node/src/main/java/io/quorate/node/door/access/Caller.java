@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.access;
 
+import io.quorate.node.door.quota.Charge;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -139,6 +140,11 @@ public final class Caller {
 
     public Pace pace() {
         return pace;
+    }
+
+    /** Whether the client has logged in only for {@link Actions#append}. */
+    public boolean isSingleAppend() {
+        return opening.charge() == Charge.APPEND;
     }
 
     /** Returns what the leader must know of this caller. The leader decides again, and audits the action. */

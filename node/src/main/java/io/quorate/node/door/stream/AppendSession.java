@@ -77,6 +77,7 @@ public final class AppendSession {
     private final ArrayDeque<Early> early = new ArrayDeque<>(0);
 
     private State state = State.OPENING;
+    private Runnable releaseLane = () -> {};
 
     /** Null until the session is open. */
     private @Nullable AppendTarget target;
@@ -109,7 +110,8 @@ public final class AppendSession {
         this.outlet = outlet;
     }
 
-    void open(OptionalLong generation) {
+    void open(OptionalLong generation, Runnable releaseLane) {
+        this.releaseLane = releaseLane;
         streams.whenAllowed(permit, Operation.WRITE, partition, this::refuse, () -> {
             if (state == State.OPENING) {
                 streams.api().openAppend(partition, generation).ifOkOrElse(this::onOpened, this::refuse);
@@ -298,7 +300,11 @@ public final class AppendSession {
 
     /** Ends the session without telling the outlet. */
     public void cancel() {
+        if (state == State.ENDED) {
+            return;
+        }
         state = State.ENDED;
+        releaseLane.run();
         permit.release();
         for (Early dropped : early) {
             streams.waiting.giveBack(waitingBytes(dropped.batch()));

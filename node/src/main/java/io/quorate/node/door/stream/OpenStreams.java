@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.stream;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
+import io.quorate.node.door.access.Caller;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.door.quota.Quotas;
@@ -12,8 +16,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Counts and limits the streams and lanes that are open on a node. A protocol enters each of them here before it opens a
- * session or read on it. Event loop only.
+ * Counts and limits the streams and lanes that are open on a node. Each session or read is a lane of its caller, unless
+ * its outlet is a stream that has been admitted here. Event loop only.
  */
 public final class OpenStreams {
     /** Room for 32 clients that each write and read 1,000 partitions on this node. */
@@ -21,6 +25,8 @@ public final class OpenStreams {
 
     /** A sign of life visits all lanes of its stream in one task, which must stay short. */
     public static final int MAX_LANES_PER_STREAM = 16_384;
+
+    static final Result<Runnable> UNCOUNTED = new Result.Ok<>(() -> {});
 
     private static final long RETRY_MILLIS = 1_000;
 
@@ -31,6 +37,7 @@ public final class OpenStreams {
 
     private final Set<Call> calls = new LinkedHashSet<>();
     private final UserShares laneShares = new UserShares(MAX_LANES, "open lanes", RETRY_MILLIS);
+    private final Map<Caller, Integer> lanesOf = new LinkedHashMap<>();
     private int lanes;
 
     /** Counts the call, or returns the refusal. */
@@ -46,8 +53,21 @@ public final class OpenStreams {
         calls.remove(call);
     }
 
+    /** Counts a session or read. The result must run once when it ends. */
+    Result<Runnable> enter(Caller caller, Object outlet) {
+        if (outlet instanceof Call call && calls.contains(call)) {
+            return UNCOUNTED;
+        }
+        Optional<Refusal> refusal = admitLane(caller.tenant(), lanesOf.getOrDefault(caller, 0));
+        if (refusal.isPresent()) {
+            return new Result.Refused<>(refusal.get());
+        }
+        lanesOf.merge(caller, 1, Integer::sum);
+        return new Result.Ok<>(() -> removeLane(caller));
+    }
+
     /** Counts one more lane, or returns the refusal. */
-    public Optional<Refusal> admitLane(Tenant tenant, int lanesOfStream) {
+    Optional<Refusal> admitLane(Tenant tenant, int lanesOfStream) {
         if (lanesOfStream >= MAX_LANES_PER_STREAM) {
             return Optional.of(atLimit("this stream has " + lanesOfStream + " lanes"));
         }
@@ -61,8 +81,9 @@ public final class OpenStreams {
         return refusal;
     }
 
-    public void removeLane(Tenant tenant) {
-        laneShares.giveBack(tenant, 1);
+    private void removeLane(Caller caller) {
+        lanesOf.computeIfPresent(caller, (same, own) -> own == 1 ? null : own - 1);
+        laneShares.giveBack(caller.tenant(), 1);
         lanes--;
     }
 

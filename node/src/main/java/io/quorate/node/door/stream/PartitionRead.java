@@ -84,6 +84,7 @@ public final class PartitionRead {
     private final Outlet outlet;
     private final Sink sink = new Sink();
 
+    private Runnable releaseLane = () -> {};
     private @Nullable ReadSession session;
 
     /** The first offset that the client has not got yet. */
@@ -104,7 +105,8 @@ public final class PartitionRead {
         this.outlet = outlet;
     }
 
-    void open(ReadSpec spec) {
+    void open(ReadSpec spec, Runnable releaseLane) {
+        this.releaseLane = releaseLane;
         streams.whenAllowed(permit, Operation.READ, partition, this::refuse, () -> {
             if (!ended) {
                 streams.api().read(partition, spec, sink).ifOkOrElse(opened -> session = opened, this::refuse);
@@ -195,6 +197,7 @@ public final class PartitionRead {
     public void cancel() {
         if (!ended) {
             ended = true;
+            releaseLane.run();
             permit.release();
             meter.close();
             keep(null);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.stream;
 
+import io.quorate.node.api.Result;
 import io.quorate.node.api.Budget;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
@@ -30,10 +31,12 @@ public final class Streams {
 
     final DecodeTurns decodeTurns;
 
+    private final OpenStreams open;
     private final Supplier<NodeApi> node;
 
     /** @param decodeThread runs one task at a time */
-    public Streams(Supplier<NodeApi> node, EventLoop loop, Executor decodeThread) {
+    public Streams(OpenStreams open, Supplier<NodeApi> node, EventLoop loop, Executor decodeThread) {
+        this.open = open;
         this.node = node;
         this.decodeTurns = new DecodeTurns(loop, decodeThread);
     }
@@ -41,7 +44,9 @@ public final class Streams {
     public AppendSession openAppend(
             Caller caller, TopicPartition partition, OptionalLong generation, AppendSession.Outlet outlet) {
         AppendSession session = new AppendSession(this, caller, partition, outlet);
-        session.open(generation);
+        // A single append is a request, and ends with its answer. The limits of bytes count it.
+        Result<Runnable> lane = caller.isSingleAppend() ? OpenStreams.UNCOUNTED : open.enter(caller, outlet);
+        lane.ifOkOrElse(release -> session.open(generation, release), session::refuse);
         return session;
     }
 
@@ -52,7 +57,7 @@ public final class Streams {
             UnreadBudget.Account unread,
             PartitionRead.Outlet outlet) {
         PartitionRead read = new PartitionRead(this, caller, partition, unread, outlet);
-        read.open(spec);
+        open.enter(caller, outlet).ifOkOrElse(release -> read.open(spec, release), read::refuse);
         return read;
     }
 

@@ -4,13 +4,10 @@ package io.quorate.node.protocol.rpc.log;
 import com.google.protobuf.MessageLite;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.door.quota.Tenant;
 import io.quorate.node.door.stream.OpenStreams;
 import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.CallGate;
-import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
@@ -56,7 +53,6 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
     final LogContext context;
     final UnreadBudget.Account unread = UnreadAnswers.account();
 
-    private final Tenant tenant = CurrentCall.caller().tenant();
     private final ServerCallStreamObserver<P> client;
     private final Map<Long, L> lanes = new LinkedHashMap<>();
     private final Runnable flush = this::flush;
@@ -157,11 +153,8 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
                     "lane", "a new lane needs a number above " + lastLane + ", was " + number);
         }
         lastLane = number;
-        Optional<Refusal> refusal = shuttingDown
-                ? Optional.of(CallGate.shuttingDown())
-                : context.streams().admitLane(tenant, lanes.size());
-        if (refusal.isPresent()) {
-            send(lastItem(number, ErrorMapping.toLaneEnd(refusal.get(), true)));
+        if (shuttingDown) {
+            send(lastItem(number, ErrorMapping.toLaneEnd(CallGate.shuttingDown(), true)));
             return Optional.empty();
         }
         L lane = create.apply(number);
@@ -181,7 +174,6 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
     final void cancelLane(long number) {
         L lane = lanes.remove(number);
         if (lane != null) {
-            context.streams().removeLane(tenant);
             lane.cancel();
         }
     }

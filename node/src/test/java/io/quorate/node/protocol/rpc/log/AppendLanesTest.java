@@ -10,7 +10,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.door.quota.Tenant;
 import io.quorate.node.door.stream.OpenStreams;
 import io.quorate.v1.AppendLaneRequest;
 import io.quorate.v1.AppendLaneResponse;
@@ -257,18 +256,6 @@ class AppendLanesTest {
 
         assertEquals("OVERLOADED", refusalOf(max + 1).getReason());
         assertTrue(itemsOf(max + 2).get(0).getResponse().hasOpened());
-    }
-
-    @Test
-    @DisplayName("shares one limit of lanes with all streams of its node")
-    void nodeLimit() {
-        OpenStreams streams = new OpenStreams();
-
-        assertTrue(IntStream.range(0, OpenStreams.MAX_LANES)
-                .allMatch(i -> streams.admitLane(Tenant.ANONYMOUS, 0).isEmpty()));
-        assertEquals(
-                Reason.OVERLOADED,
-                streams.admitLane(Tenant.ANONYMOUS, 0).orElseThrow().reason());
     }
 
     @Test
