@@ -76,6 +76,11 @@ public final class Action {
         return rights.apply(caller).isEmpty();
     }
 
+    /** Whether the audit log gets the outcome, with the arguments. */
+    public boolean isAudited() {
+        return object.isPresent();
+    }
+
     Action charged(Charge charge) {
         return with(new Kind(kind.name(), charge, kind.audience(), kind.lasts()));
     }

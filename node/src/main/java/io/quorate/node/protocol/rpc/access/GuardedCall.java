@@ -3,6 +3,7 @@ package io.quorate.node.protocol.rpc.access;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -104,7 +105,9 @@ final class GuardedCall<Q, P> extends SimpleForwardingServerCall<Q, P> implement
 
     private void authorise(Q request, Action action, Runnable serve) {
         events.pause();
-        AuditedArguments arguments = new AuditedArguments((Message) request);
+        // The arguments stay until the call ends. For a read that may take days, and no limit counts their memory.
+        AuditedArguments arguments =
+                new AuditedArguments(action.isAudited() ? (Message) request : Empty.getDefaultInstance());
         door.<Boolean>enter(
                 caller(),
                 named(action).withRequest(RequestGuard.requestHeapBytes(), arguments),

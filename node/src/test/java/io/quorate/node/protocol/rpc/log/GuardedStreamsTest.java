@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.lang.ref.WeakReference;
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -180,6 +181,27 @@ class GuardedStreamsTest {
         call.halfClose();
 
         assertEquals(Status.Code.UNAUTHENTICATED, call.status.getCode());
+    }
+
+    @Test
+    @DisplayName("lets go of a request that is not audited, because no limit counts its memory while the read goes on")
+    void forgetsItsRequest() {
+        var call = new VirtualStream<>(port, LogServiceGrpc.getReadMethod(), as("ann"));
+        var request = new WeakReference<>(sendRead(call));
+        call.halfClose();
+
+        System.gc();
+
+        assertNull(request.get());
+        assertEquals(1, port.node.reads.size());
+        assertNull(call.status);
+    }
+
+    private static ReadRequest sendRead(VirtualStream<ReadRequest, ?> call) {
+        ReadRequest request =
+                ReadRequest.newBuilder().setTopic("a").setFollow(true).build();
+        call.send(request);
+        return request;
     }
 
     @Test
