@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
+import io.quorate.node.api.Budget;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.NodeRuntime.Seams;
@@ -42,7 +43,6 @@ import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.repair.NodeRepairs;
 import io.quorate.node.replication.repair.ScrubPace;
 import io.quorate.node.replication.repair.Scrubber;
-import io.quorate.node.replication.replica.InflightBudget;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.replication.replica.SnapshotBudget;
@@ -237,7 +237,7 @@ final class AdmittedNode {
                 seams.readExecutor(),
                 background,
                 locator,
-                new InflightBudget(settings.maxInflightBytes()),
+                new Budget(settings.maxInflightBytes()),
                 new TailBudget(settings.maxTailBytes()),
                 new SnapshotBudget(),
                 new NodeRepairs(scrubs),

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.api.Budget;
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.Refusal;
-import io.quorate.node.replication.replica.InflightBudget;
 import io.quorate.node.replication.replica.ReadBarrier;
 import io.quorate.raft.log.EntryId;
 import io.quorate.wire.BatchHeader;
@@ -89,7 +89,7 @@ final class AppendQueue {
     }
 
     private final ProducerTable applied;
-    private final InflightBudget budget;
+    private final Budget budget;
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
     /** Proposals of idempotent producers that are not applied yet, oldest first. */
     private final ByProducer<Waiting> proposals = new ByProducer<>();
@@ -99,7 +99,7 @@ final class AppendQueue {
 
     private long ledGeneration;
 
-    AppendQueue(ProducerTable applied, InflightBudget budget) {
+    AppendQueue(ProducerTable applied, Budget budget) {
         this.applied = applied;
         this.budget = budget;
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.api.Budget;
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Refusal;
@@ -10,7 +11,6 @@ import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
-import io.quorate.node.replication.replica.InflightBudget;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.time.ClusterClock;
@@ -33,7 +33,7 @@ final class PartitionAppends {
     private final GuardedLoop loop;
     private final ClusterClock time;
     private final DiskSpace space;
-    private final InflightBudget budget;
+    private final Budget budget;
     private final Features features;
     private final PartitionReplica partition;
     private final GroupName name;
@@ -53,7 +53,7 @@ final class PartitionAppends {
             GuardedLoop loop,
             ClusterClock time,
             DiskSpace space,
-            InflightBudget budget,
+            Budget budget,
             Features features,
             PartitionReplica partition,
             int maxBatchBytes) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.api.Budget;
 import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.StorageException;
@@ -9,7 +10,6 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.group.GroupName;
-import io.quorate.node.replication.replica.InflightBudget;
 import io.quorate.raft.log.NodeId;
 import io.quorate.wire.BatchHeader;
 import io.quorate.wire.InvalidBatchException;
@@ -206,11 +206,11 @@ public final class PartitionRefusals {
         return fault instanceof CorruptLogException ? corruptReplica(group, why) : replicaFailed(group, why);
     }
 
-    static Refusal nodeOverloaded(InflightBudget budget) {
+    static Refusal nodeOverloaded(Budget budget) {
         return Refusal.of(
                         Reason.OVERLOADED,
-                        "this node has " + budget.usedBytes() + " bytes of appends under way, its limit is "
-                                + budget.limitBytes())
+                        "this node has " + budget.used() + " bytes of appends under way, its limit is "
+                                + budget.limit())
                 .retryAfter(OVERLOADED_RETRY_MILLIS);
     }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.replica;
 
+import io.quorate.node.api.Budget;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.disk.ReadTurns;
@@ -46,7 +47,7 @@ public record ReplicaContext(
         Executor readExecutor,
         Executor backgroundExecutor,
         LeaderLocator locator,
-        InflightBudget budget,
+        Budget budget,
         TailBudget tails,
         SnapshotBudget snapshots,
         RepairDesk.Maker repairs,

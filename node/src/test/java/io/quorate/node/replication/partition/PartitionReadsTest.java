@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.quorate.node.api.Budget;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.logstore.StoreIdentity;
@@ -23,7 +24,6 @@ import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
-import io.quorate.node.replication.replica.InflightBudget;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.replication.replica.SnapshotBudget;
 import io.quorate.node.replication.replica.TailBudget;
@@ -113,7 +113,7 @@ class PartitionReadsTest {
                 queue,
                 queue,
                 null,
-                new InflightBudget(1000),
+                new Budget(1000),
                 new TailBudget(1000),
                 new SnapshotBudget(),
                 (shared, replica) -> null,
