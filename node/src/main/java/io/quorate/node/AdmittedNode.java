@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
-import io.quorate.node.api.Budget;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.NodeRuntime.Seams;
 import io.quorate.node.NodeTimers.Job;
+import io.quorate.node.api.Budget;
 import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.NodeApi;

@@ -9,7 +9,6 @@ import static io.quorate.node.cluster.security.AccessChanges.user;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.node.door.stream.OpenStreams;
 import com.google.gson.JsonParser;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.TopicPartition;
@@ -17,6 +16,7 @@ import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AuditEvent;
 import io.quorate.node.cluster.security.Token;
 import io.quorate.node.door.Door;
+import io.quorate.node.door.stream.OpenStreams;
 import io.quorate.node.seam.EventLoop;
 import java.util.List;
 import java.util.Random;
@@ -130,7 +130,8 @@ class SecondProtocolTest {
     }
 
     @Test
-    @DisplayName("is refused a read or session beyond the limit of its connection, and has room after others have ended")
+    @DisplayName(
+            "is refused a read or session beyond the limit of its connection, and has room after others have ended")
     void limitsItsReadsAndSessions() {
         IntStream.range(0, OpenStreams.MAX_LANES_PER_STREAM).forEach(i -> ada.send("read orders"));
         assertEquals(List.of(), send());

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.access;
 
-import io.quorate.node.door.quota.Charge;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -15,6 +14,7 @@ import io.quorate.node.door.login.Identity;
 import io.quorate.node.door.login.Login;
 import io.quorate.node.door.login.Origin;
 import io.quorate.node.door.login.Stranger;
+import io.quorate.node.door.quota.Charge;
 import io.quorate.node.door.quota.Pace;
 import io.quorate.node.door.quota.Tenant;
 import java.util.ArrayList;

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.stream;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
-import io.quorate.node.door.access.Caller;
-import io.quorate.node.api.Result;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Caller;
 import io.quorate.node.door.quota.Quotas;
 import io.quorate.node.door.quota.Tenant;
 import io.quorate.node.door.quota.UserShares;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
-import io.quorate.node.api.Budget;
 import io.quorate.node.api.AppendListener;
+import io.quorate.node.api.Budget;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.replication.replica.ReadBarrier;
 import io.quorate.raft.log.EntryId;

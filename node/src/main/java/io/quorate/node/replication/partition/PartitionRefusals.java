@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
-import io.quorate.node.api.Budget;
 import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.api.Budget;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;

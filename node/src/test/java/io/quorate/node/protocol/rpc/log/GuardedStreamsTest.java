@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.lang.ref.WeakReference;
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -42,6 +41,7 @@ import io.quorate.v1.MultiReadRequest;
 import io.quorate.v1.PlainRecord;
 import io.quorate.v1.ReadRequest;
 import io.quorate.wire.tls.Identities;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
