@@ -104,6 +104,31 @@ public final class Losses {
         return young.isEmpty() ? 0 : young.last().index() + 1;
     }
 
+    /** The index of the entry that the young entries follow; 0 if there are none. */
+    public long lastBeforeYoung() {
+        YoungEntries young = repairs.young();
+        return young.isEmpty() ? 0 : young.settled().index();
+    }
+
+    /**
+     * Fills the start of open-ended damage before the young entries. The end of the log stays unknown.
+     *
+     * @param entries not empty
+     * @throws IllegalArgumentException if the young entries cannot come after them; nothing is changed
+     */
+    public void putBackBeforeYoung(List<LogEntry> entries) {
+        YoungEntries young = repairs.young();
+        LogEntry last = entries.get(entries.size() - 1);
+        boolean fits = last.index() < lastBeforeYoung()
+                ? last.term() <= young.settled().term()
+                        && last.nextOffset() <= young.all().get(0).baseOffset()
+                : !young.isEmpty() && last.id().equals(young.settled());
+        if (!fits) {
+            throw new IllegalArgumentException("entry " + last.id() + " cannot precede the young entries");
+        }
+        repairs.repairPart(entries, last.index() + 1);
+    }
+
     /**
      * Gives up only the unknown end of open-ended damage, and writes no substitute. The log then ends with its young
      * entries, or else before the damage. Damaged entries before the young ones stay as damage, for a repair.

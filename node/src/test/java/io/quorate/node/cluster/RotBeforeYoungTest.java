@@ -175,27 +175,33 @@ class RotBeforeYoungTest {
         assertEquals(RESERVED, cluster.append(orders, plain("more")).baseOffset);
     }
 
-    @Test
-    @DisplayName("starts on the replica whose young entries reach furthest, although its damage starts earliest")
-    void youngGoFirst() {
+    @ParameterizedTest(name = "the others are damaged from record {0} on")
+    @ValueSource(ints = {2, 5})
+    @DisplayName("starts on the replica whose young entries reach furthest, which first takes what the others have")
+    void youngGoFirst(int damaged) {
         List<LogEntry> before = fill(3);
         cluster.node(3).kill();
-        rot(cluster.node(3), 1, 0xAA);
+        rot(cluster.node(3), 0, 0xAA);
         for (VirtualNode node : List.of(cluster.node(1), cluster.node(2))) {
             restartSettled(node);
             node.kill();
-            rot(node, 2, 0xAA);
+            rot(node, damaged, 0xAA);
         }
         cluster.all().forEach(VirtualNode::start);
 
         String refusal = refusalOf(ask(cluster.node(1))).message();
-        acceptLoss(cluster.node(3));
+        String delay = refusalOf(ask(cluster.node(3))).message();
+        assertEquals(new LostRecords(damaged < SETTLED ? damaged : RECORDS, RESERVED), acceptLoss(cluster.node(3)));
         acceptLoss(cluster.node(1));
 
         assertTrue(refusal.contains("node 3 has entries up to"), refusal);
+        assertTrue(delay.contains("first takes the entries"), delay);
         for (VirtualNode node : cluster.all()) {
-            assertTrue(read(node).containsAll(before.subList(SETTLED, RECORDS)));
+            List<LogEntry> after = read(node);
+            assertEquals(before.subList(0, damaged), after.subList(0, damaged));
+            assertEquals(before.subList(SETTLED, RECORDS), after.subList(SETTLED, RECORDS));
         }
+        assertEquals(RESERVED, cluster.append(orders, plain("more")).baseOffset);
     }
 
     @ParameterizedTest(name = "bytes of {0}")

@@ -67,6 +67,13 @@ final class LossCheck {
         return ends.values().stream().anyMatch(end -> end.isOfWholeLog() && (end.last() == 0 || end.last() > index));
     }
 
+    /** The damaged peer whose damage starts latest, if it still has this entry. */
+    Optional<Map.Entry<NodeId, End>> damagedPeerWith(long index) {
+        return ends.entrySet().stream()
+                .filter(other -> other.getValue().intact() > index)
+                .max(Comparator.comparingLong(other -> other.getValue().intact()));
+    }
+
     /** Names the silent peers that may still have the entries; empty if all of them are among {@code gone}. */
     Optional<String> whyWaitForPeers(Set<Integer> gone) {
         List<Integer> mayHaveIt = silent.stream()

@@ -149,6 +149,20 @@ record RepairPlan(
                 : Optional.empty();
     }
 
+    /** The plan to fetch only the damaged entries up to this index. */
+    RepairPlan endingAt(long index) {
+        return new RepairPlan(firstIndex, OptionalLong.of(index), before, Optional.empty(), term, true);
+    }
+
+    /**
+     * The entries with which another log goes on where the damage starts; empty if the logs differ before that.
+     *
+     * @param theirs the other log's entries, from {@link #start} on
+     */
+    List<LogEntry> continuation(List<LogEntry> theirs) {
+        return before.isEmpty() || before.get().equals(theirs.get(0).id()) ? upTo(theirs, Long.MAX_VALUE) : List.of();
+    }
+
     /** The plan for the case that the other replicas have trimmed the entry before the damage. */
     RepairPlan unrooted() {
         return new RepairPlan(firstIndex, lastIndex, before, behind, term, false);

@@ -2,17 +2,14 @@
 package io.quorate.node.replication.repair;
 
 import io.quorate.logstore.CorruptLogException;
-import io.quorate.logstore.Damage;
 import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.Snapshot;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
-import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
@@ -42,7 +39,6 @@ import org.slf4j.LoggerFactory;
  */
 final class ReplicaRepair {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRepair.class);
-    private static final String PERHAPS_GIVEN_UP = "; the damaged records may have been given up already";
 
     /** Fetched entries are written to the log once they exceed this size, in {@code LogEntry.sizeBytes()}. */
     static final int PART_BYTES = 32 << 20;
@@ -100,6 +96,7 @@ final class ReplicaRepair {
     private final StoreTasks tasks;
     private final DamagedSource source;
     private final LossCheck lossCheck;
+    private final LossAcceptance loss;
     private final Supplier<List<NodeId>> sources;
     private final Listener listener;
 
@@ -161,6 +158,7 @@ final class ReplicaRepair {
         this.tasks = new StoreTasks(loop, backgroundExecutor);
         this.source = new DamagedSource(transport, tasks, log.store());
         this.lossCheck = new LossCheck(self);
+        this.loss = new LossAcceptance(self, log, lossCheck);
         this.sources = sources;
         this.listener = listener;
     }
@@ -265,6 +263,7 @@ final class ReplicaRepair {
             if (awaits(asked)) {
                 timeout.onExpired(asked);
                 lossCheck.onTimeout(peer);
+                loss.onTimeout(peer);
                 askNext("node " + peer.value() + " does not answer");
             }
         });
@@ -295,7 +294,7 @@ final class ReplicaRepair {
     }
 
     private long firstWanted() {
-        return comparing ? plan().firstIndex() : plan().start();
+        return comparing && plan().canCompare() ? plan().firstIndex() : plan().start();
     }
 
     void onReply(NodeId from, PeerMessage.RepairReply reply) {
@@ -331,7 +330,9 @@ final class ReplicaRepair {
             fetched.addAll(reply.entries());
             reply.entries().forEach(entry -> fetchedBytes += entry.sizeBytes());
         }
-        if (comparing) {
+        if (comparing && !plan().canCompare()) {
+            putBackIntact(from);
+        } else if (comparing) {
             compare(from);
         } else {
             decide(from, reply);
@@ -404,50 +405,49 @@ final class ReplicaRepair {
      * @param gone nodes that will never answer
      */
     void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        Optional<String> objection = whyNotYet(gone);
+        Optional<Refusal> objection = whyNotYet(gone).map(loss::notYet).or(() -> loss.objection(gone));
         if (objection.isPresent()) {
-            answer.accept(new Result.Refused<>(refusal(objection.get()).retryAfter(LONGEST_PAUSE_MILLIS)));
+            answer.accept(new Result.Refused<>(objection.get()));
             return;
         }
-        Damage damage = log.store().damage().orElseThrow();
-        Optional<String> againstCut = damage.isOpenEnded()
-                ? lossCheck.whyNotEndHere(
-                        new LossCheck.End(
-                                damage.firstIndex(), log.store().losses().youngEnd()),
-                        gone)
-                : Optional.empty();
-        if (againstCut.isPresent()) {
-            answer.accept(new Result.Refused<>(refusal(againstCut.get()).retryAfter(LONGEST_PAUSE_MILLIS)));
-            return;
-        }
-        if (damage.isOpenEnded() && damage.firstIndex() <= log.committedIndex()) {
-            // Applied entries cannot be taken back while the process runs.
-            answer.accept(new Result.Refused<>(
-                    refusal("this log would end before index " + damage.firstIndex() + ", and entries up to "
-                            + log.committedIndex() + " were applied: restart node "
-                            + self.value() + ", and accept the loss then")));
-            return;
-        }
-        giveUp(damage, answer);
-    }
-
-    /** Fetches nothing, so it needs no turn. A turn that came later would inspect a log that is in use again. */
-    private void giveUp(Damage damage, Consumer<Result<LostRecords>> answer) {
         timer.cancel();
         leaveQueue();
         forgetFetched();
-        phase = Phase.MENDING;
         noPeerHasEntries = false;
+        loss.nextIntactPart().ifPresentOrElse(part -> askForIntact(part, answer), () -> giveUp(answer));
+    }
+
+    private void askForIntact(LossAcceptance.IntactPart part, Consumer<Result<LostRecords>> answer) {
+        plan = plan().endingAt(part.lastIndex());
+        comparing = true;
+        nextPeer = peers.indexOf(part.peer());
+        failedPeers = peers.size() - 1;
+        ask(firstWanted());
+        answer.accept(new Result.Refused<>(loss.notYet(part.whyWait())));
+    }
+
+    private void putBackIntact(NodeId from) {
+        long next = firstWanted() + fetched.size();
+        if (next <= plan().end() && (fetchedBytes <= PART_BYTES || next == plan().firstIndex())) {
+            ask(next);
+            return;
+        }
+        List<LogEntry> entries = plan().continuation(fetched);
+        if (entries.isEmpty()) {
+            askNext("node " + from.value() + " has a different entry " + plan().start() + " than this log");
+        } else {
+            mend(
+                    "puts back entries " + describe(entries) + ", which node " + from.value() + " still has",
+                    () -> log.store().losses().putBackBeforeYoung(entries));
+        }
+    }
+
+    /** Fetches nothing, so it needs no turn. A turn that came later would inspect a log that is in use again. */
+    private void giveUp(Consumer<Result<LostRecords>> answer) {
+        phase = Phase.MENDING;
         progress = "gives up the lost records";
-        boolean hasWholePeer = lossCheck.wholePeerMayHave(damage.firstIndex());
         tasks.run(
-                () -> {
-                    try {
-                        return new Result.Ok<>(log.giveUp(damage, hasWholePeer));
-                    } catch (IllegalArgumentException cannot) {
-                        return new Result.Refused<LostRecords>(refusal(String.valueOf(cannot.getMessage())));
-                    }
-                },
+                loss.givingUp(),
                 result -> {
                     if (result instanceof Result.Ok<LostRecords> lost) {
                         LOG.warn("{} on {}: the loss of {} was accepted", name, self, lost.value());
@@ -462,17 +462,10 @@ final class ReplicaRepair {
                     }
                 },
                 fault -> {
-                    answer.accept(new Result.Refused<>(interruptedBy(fault)));
+                    answer.accept(new Result.Refused<>(loss.interruptedBy(fault, canPass(fault))));
                     onFault(fault);
                 },
-                () -> answer.accept(new Result.Refused<>(refusal("the replica has stopped" + PERHAPS_GIVEN_UP))));
-    }
-
-    private Refusal interruptedBy(StorageException fault) {
-        String why = fault.getMessage() + PERHAPS_GIVEN_UP;
-        return canPass(fault)
-                ? refusal(why).retryAfter(LONGEST_PAUSE_MILLIS)
-                : PartitionRefusals.replicaFailed(name, why);
+                () -> answer.accept(new Result.Refused<>(loss.interruptedByStop())));
     }
 
     private Optional<String> whyNotYet(Set<Integer> gone) {
@@ -481,10 +474,6 @@ final class ReplicaRepair {
                     "the other replicas are being asked for the damaged entries; try again in a few seconds");
         }
         return lossCheck.whyWaitForPeers(gone);
-    }
-
-    private Refusal refusal(String why) {
-        return Refusal.of(Reason.CHANGE_REFUSED, name + ": " + why);
     }
 
     // ---- helping a peer
