@@ -111,6 +111,14 @@ final class NodeObserver implements ReplicaObserver {
                 // The replica has given up only an end of its log behind the committed records.
                 return;
             }
+            // The simulated rot spares headers and hits one entry, so it hides no offsets that a replica must skip.
+            Violation.require(
+                    position >= 0 && oracle.records().get(position).nextOffset() == lost.nextOffset(),
+                    Invariant.GIVEN_UP_ONLY_WHEN_LOST,
+                    "%s gives up %s of group %d, which is not one committed batch",
+                    id,
+                    lost,
+                    groupId);
             LogEntry written = oracle.records().get(position);
             disk.forced(groupId).flatMap(image -> image.entry(written.index())).ifPresent(oracle.losses()::onAccepted);
         });
