@@ -9,9 +9,11 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.AccessMode;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 
 /**
  * Finds out whether an operation failed because disk space or file handles are short. The JDK has no exception types
@@ -44,6 +46,13 @@ final class NioDiskCause {
             path.getFileSystem().provider().checkAccess(path);
             return true;
         } catch (NoSuchFileException e) {
+            // Java 25 reports ENOTDIR like this too. A file in the place of a directory is damage, not absence.
+            Path parent = path.getParent();
+            if (parent != null
+                    && exists(parent)
+                    && !Files.readAttributes(parent, BasicFileAttributes.class).isDirectory()) {
+                throw new FileSystemException(path.toString(), null, "Not a directory");
+            }
             return false;
         } catch (FileSystemException e) {
             throw withReason(e);
