@@ -230,7 +230,7 @@ public final class ConfigKeys {
     static final ConfigKey<HostPort> HTTP_LISTEN = derived(
             "http.listen",
             hostPort(),
-            "Where this node serves the [HTTP API](http.md), health and metrics. It follows `tls.mode`. Default: nowhere.");
+            "Where this node serves the [HTTP API](../guides/http.md), health and metrics. It follows `tls.mode`. Default: nowhere.");
     static final ConfigKey<List<String>> HTTP_ALLOWED_HOSTS = derived(
             "http.allowed_hosts",
             WebNames.HOSTS,
@@ -252,7 +252,7 @@ public final class ConfigKeys {
             bool(),
             false,
             "Refuses reads over HTTP/1.0, which has no mark for the end of a whole response. See"
-                    + " [proxies](http.md#behind-a-proxy).");
+                    + " [proxies](../guides/http.md#behind-a-proxy).");
 
     static final ConfigKey<HostPort> METRICS_LISTEN = derived(
             "metrics.listen",
@@ -262,7 +262,7 @@ public final class ConfigKeys {
     static final ConfigKey<TlsMode> TLS_MODE = derived(
             "tls.mode",
             oneOf(List.of(TlsMode.values())),
-            "Which connections use [TLS](tls.md). `accept` and `prefer` also take plain text, for a rolling change."
+            "Which connections use [TLS](../guides/tls.md). `accept` and `prefer` also take plain text, for a rolling change."
                     + " Default: `require` if a file of this section is set, otherwise `off`.");
     static final ConfigKey<Path> TLS_CERT_FILE = derived(
             "tls.cert_file",
@@ -277,7 +277,7 @@ public final class ConfigKeys {
             "tls.strict",
             bool(),
             false,
-            "Refuse [certificates with a flaw](tls.md#flaws), such as a short key or an expired authority."
+            "Refuse [certificates with a flaw](../guides/tls.md#flaws), such as a short key or an expired authority."
                     + " Otherwise the node only warns of most flaws.");
     static final ConfigKey<Path> ADMIN_FILE = derived(
             "auth.admin_file",
