@@ -113,7 +113,7 @@
     <jmh.version>1.37</jmh.version>
 
     <!-- A test with a tag needs another program, and runs in the suite of that name (.ci/suite). The tests of file systems run
-         here too, on those that are at hand. -->
+         here too, but mount none. -->
     <excludedGroups>any() &amp; !filesystems</excludedGroups>
   </properties>
 

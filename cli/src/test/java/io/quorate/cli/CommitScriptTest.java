@@ -3,7 +3,6 @@ package io.quorate.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,10 +10,12 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @DisplayName("The commit of a build")
+@Tag("tools")
 class CommitScriptTest {
     private static final String SCRIPT = "cli/src/assembly/commit";
 
@@ -25,8 +26,6 @@ class CommitScriptTest {
 
     @BeforeEach
     void commitTheScript() throws Exception {
-        boolean hasGit = !run("command -v git || true").isEmpty();
-        assumeTrue(hasGit || "1".equals(System.getenv("QUORATE_REQUIRE_TOOLS")), "there is no git");
         Files.createDirectories(clone.resolve(SCRIPT).getParent());
         // These sources may come from an archive, whose script has its commit already.
         Files.writeString(

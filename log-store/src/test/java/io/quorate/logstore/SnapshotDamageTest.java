@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ParameterizedClass(name = "{0}")
 @MethodSource(Place.BASIC)
 @DisplayName("A damaged log with snapshots")
+@Tag("filesystems")
 class SnapshotDamageTest extends AbstractSnapshotTest<TamperableDisk> {
     @RegisterExtension
     static final Disks DISKS = new Disks();

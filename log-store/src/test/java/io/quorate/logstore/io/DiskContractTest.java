@@ -102,7 +102,7 @@ class DiskContractTest {
         List<Kind> kinds = new ArrayList<>();
         kinds.add(new Kind("simulated, blocks of 512", () -> simulated(512)));
         kinds.add(new Kind("simulated, blocks of 4096", () -> simulated(4096)));
-        for (Volume volume : Volume.values()) {
+        for (Volume volume : Stream.of(Volume.values()).filter(Volume::isTried).toList()) {
             kinds.add(new Kind(volume.name(), () -> real(new NioDisk(), volume)));
         }
         kinds.add(new Kind(

@@ -2,7 +2,6 @@
 package io.quorate.logstore.io;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import java.io.IOException;
@@ -40,6 +39,11 @@ public final class Volumes implements BeforeAllCallback, AfterAllCallback {
 
         Volume(String... format) {
             this.format = List.of(format);
+        }
+
+        /** Only the suite {@code filesystems} mounts anything. */
+        public boolean isTried() {
+            return this == TEMPORARY_DIRECTORY || "filesystems".equals(System.getProperty("suite"));
         }
     }
 
@@ -92,13 +96,7 @@ public final class Volumes implements BeforeAllCallback, AfterAllCallback {
     private record Ran(int exitCode, String output) {}
 
     private static Ran run(List<String> command) throws IOException {
-        Process process;
-        try {
-            process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        } catch (IOException missing) {
-            assertNotEquals("1", System.getenv("QUORATE_REQUIRE_TOOLS"), missing.getMessage());
-            return abort(missing.getMessage());
-        }
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         return new Ran(process.onExit().join().exitValue(), output.strip());
     }
