@@ -83,6 +83,20 @@ class VerbsOnOneNodeTest {
     }
 
     @Test
+    @DisplayName("refuse a topic setting that has no value or is given twice")
+    void malformedTopicSettings() {
+        for (String verb : List.of("create", "alter")) {
+            Ran bare = cli().run("topic", verb, "unset", "--set", "retention.ms");
+            Ran twice = cli().run("topic", verb, "unset", "--set", "retention.ms=1d", "--set", "retention.ms=7d");
+
+            assertEquals(2, bare.exitCode());
+            assertTrue(bare.err().contains("--set retention.ms has no value"), bare.err());
+            assertEquals(2, twice.exitCode());
+            assertTrue(twice.err().contains("--set names retention.ms twice"), twice.err());
+        }
+    }
+
+    @Test
     @DisplayName("append lines, and read the same bytes back")
     void appendAndRead() throws IOException {
         cli().run("topic", "create", "t2");

@@ -27,6 +27,14 @@ public sealed class CorruptLogException extends StorageException permits LostSta
         this.found = found;
     }
 
+    /** Describes a loss that has no place in the file, for example because the whole file is missing. */
+    public CorruptLogException(Path file, String found) {
+        super(file, found, null);
+        this.position = 0;
+        this.index = 0;
+        this.found = found;
+    }
+
     public long position() {
         return position;
     }

@@ -143,7 +143,7 @@ final class StartedNode implements Transport.Receiver {
      */
     private KnownPeers initialKnownPeers(KnownPeersFile file, SecuritySetup setup) {
         if (GroupDirectories.exists(seams.disk(), directory, GroupName.METADATA.groupId())) {
-            file.checkNotNeeded(newAdmission().isAlone());
+            file.checkNotNeeded(settings.nodeId(), newAdmission().isAlone());
             LOG.warn("the file of known peers was missing, and is made again for a node without peers; check the disk");
         } else {
             if (!newAdmission().isAlone() || setup.ports().get().beyondLoopback()) {

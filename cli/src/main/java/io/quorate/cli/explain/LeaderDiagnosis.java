@@ -133,12 +133,15 @@ final class LeaderDiagnosis {
             if (follower.hasLaggingMs() && follower.getLaggingMs() >= LAG_MILLIS) {
                 int node = follower.getNodeId();
                 String bytes = follower.hasLagBytes() ? " (about " + size(follower.getLagBytes()) + ")" : "";
+                String lag = PartitionEvidence.isUnknown(follower)
+                        ? " has confirmed no entry to this leader, which has waited for "
+                        : " is " + follower.getLagEntries() + " entries" + bytes
+                                + " behind the leader, and has been behind for ";
                 findings.add(
                         Cause.FOLLOWER_LAGS,
                         Severity.WARNING,
-                        "node " + node + " is " + follower.getLagEntries() + " entries" + bytes
-                                + " behind the leader, and has been behind for "
-                                + Durations.age(follower.getLaggingMs()) + ": " + whyLagging(node, follower),
+                        "node " + node + lag + Durations.age(follower.getLaggingMs()) + ": "
+                                + whyLagging(node, follower),
                         progress(leader),
                         nextForLag(node));
             }

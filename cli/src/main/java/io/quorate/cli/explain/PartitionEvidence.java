@@ -83,6 +83,11 @@ record PartitionEvidence(Evidence evidence, GroupView group, long groupId) {
         facts.add("the leader's log ends at index " + leader.getLastIndex() + ", committed up to "
                 + leader.getCommitIndex());
         for (FollowerProgress follower : leader.getFollowersList()) {
+            if (isUnknown(follower)) {
+                facts.add("the leader does not know what node " + follower.getNodeId()
+                        + " has, and has not heard from it for " + Durations.age(follower.getSilentMs()));
+                continue;
+            }
             String received = follower.getReceivedIndex() > follower.getMatchIndex()
                     ? " on its disk and has received " + follower.getReceivedIndex()
                     : "";
@@ -90,6 +95,11 @@ record PartitionEvidence(Evidence evidence, GroupView group, long groupId) {
                     + ", heard of " + Durations.age(follower.getSilentMs()) + " ago");
         }
         return facts;
+    }
+
+    /** A new leader counts a follower from index 0 until it confirms an entry, whatever its log holds. */
+    static boolean isUnknown(FollowerProgress follower) {
+        return follower.getMatchIndex() == 0 && follower.getReceivedIndex() == 0 && !follower.getInstalling();
     }
 
     /** Names nodes in a sentence, for example "node 2" or "nodes 2 and 3". */

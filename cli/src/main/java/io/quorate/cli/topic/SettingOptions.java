@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.topic;
 
+import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.Durations;
 import io.quorate.cli.base.LongSizes;
 import io.quorate.cli.base.Sizes;
 import io.quorate.client.TopicOptions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -57,7 +60,7 @@ final class SettingOptions {
             description =
                     "Any setting, such as retention.ms=7d; NAME= restores its default. May be repeated. quorate topic"
                             + " describe --settings lists them.")
-    private Map<String, String> byName = new LinkedHashMap<>();
+    private List<String> assignments = new ArrayList<>();
 
     boolean areGiven() {
         return !options().equals(TopicOptions.NONE);
@@ -68,6 +71,21 @@ final class SettingOptions {
                 maxBatchBytes == null ? OptionalInt.empty() : OptionalInt.of(maxBatchBytes),
                 Optional.ofNullable(retention),
                 retentionBytes == null ? OptionalLong.empty() : OptionalLong.of(retentionBytes),
-                byName);
+                byName());
+    }
+
+    private Map<String, String> byName() {
+        Map<String, String> byName = new LinkedHashMap<>();
+        for (String assignment : assignments) {
+            String[] parts = assignment.split("=", 2);
+            if (parts.length < 2) {
+                throw CliException.usage(
+                        "--set " + assignment + " has no value", "write NAME=VALUE, or NAME= to restore the default");
+            }
+            if (byName.put(parts[0], parts[1]) != null) {
+                throw CliException.usage("--set names " + parts[0] + " twice", "give each setting once");
+            }
+        }
+        return byName;
     }
 }

@@ -276,6 +276,14 @@ class DiagnosisTest {
                                         + " down, last heard of 12 s ago",
                                 "start node 3; it catches up by itself")),
                 new Case(
+                        "a follower that has been down since before the leader was elected",
+                        new World().down(3).follower(3, 0, 12_000, 12_000, false),
+                        How.DEGRADED,
+                        List.of(Cause.FOLLOWER_LAGS, Cause.NODE_DOWN),
+                        List.of(
+                                "node 3 has confirmed no entry to this leader, which has waited for 12 s: node 3 is down",
+                                "the leader does not know what node 3 has, and has not heard from it for 12 s")),
+                new Case(
                         "a follower that has only just fallen behind",
                         new World().follower(3, 98, 1_100, 20, true),
                         How.WELL,

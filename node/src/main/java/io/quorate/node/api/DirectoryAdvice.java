@@ -40,22 +40,33 @@ public final class DirectoryAdvice {
 
     /** For a node without peers that cannot go on with its directory. */
     public static String withoutPeers(String directory) {
-        return "keep " + directory + ", since no other node has its records: " + DUMP + " prints them";
+        return withoutPeers(directory, DUMP);
+    }
+
+    private static String withoutPeers(String directory, String dump) {
+        return "keep " + directory + ", since no other node has its records: " + dump + " prints them";
     }
 
     /** For a node that cannot go on with its directory, in a message that does not know whether the node has peers. */
     public static String withOrWithoutPeers(int node, String directory) {
-        return withOrWithoutPeers(String.valueOf(node), directory);
+        return withOrWithoutPeers(String.valueOf(node), directory, DUMP);
     }
 
-    /** The same for a message that does not know its node either. */
+    /** The same for a message that knows the path. */
+    public static String withOrWithoutPeers(int node, Path directory) {
+        String path = word(directory);
+        return withOrWithoutPeers(
+                String.valueOf(node), path, "`quorate log dump " + path + " --group GROUP --records`");
+    }
+
+    /** The same for a message that knows neither its node nor the path. */
     public static String withOrWithoutPeers() {
-        return withOrWithoutPeers("ID", ITS_DIRECTORY);
+        return withOrWithoutPeers("ID", ITS_DIRECTORY, DUMP);
     }
 
-    private static String withOrWithoutPeers(String node, String directory) {
+    private static String withOrWithoutPeers(String node, String directory, String dump) {
         return "if the cluster has other nodes, " + startAnew(node, directory) + "; otherwise "
-                + withoutPeers(directory);
+                + withoutPeers(directory, dump);
     }
 
     /**

@@ -2,17 +2,18 @@
 package io.quorate.node.text;
 
 import java.util.Collection;
+import java.util.Locale;
 
 /** Suggests the correct name for a mistyped one. */
 public final class Suggestion {
     private Suggestion() {}
 
-    /** Returns {@code ; did you mean "x"?} if a candidate is similar enough; otherwise an empty string. */
+    /** Returns {@code ; did you mean "x"?} if a candidate is similar enough, in any case of letters; otherwise an empty string. */
     public static String of(String name, Collection<String> candidates) {
         String best = "";
         int bestDistance = Integer.MAX_VALUE;
         for (String candidate : candidates) {
-            int distance = distance(name, candidate);
+            int distance = distance(name.toLowerCase(Locale.ROOT), candidate.toLowerCase(Locale.ROOT));
             if (distance < bestDistance) {
                 best = candidate;
                 bestDistance = distance;

@@ -84,6 +84,7 @@ class TopicSettingTest {
             delimiter = '|',
             value = {
                 "retention_ms    | 7d                  | did you mean \"retention.ms\"?",
+                "RETENTION.MS    | 7d                  | did you mean \"retention.ms\"?",
                 "colour          | red                 | is unknown: a topic has ",
                 "retention.ms    | -1                  | it takes milliseconds or a duration, 0 or more",
                 "retention.ms    | 0.4ms               | is not a whole number of milliseconds",

@@ -37,7 +37,10 @@ class LostMembersFileTest {
 
         String refusal = assertThrows(CorruptLogException.class, node::start).getMessage();
 
-        assertTrue(refusal.contains("is missing") && refusal.contains("node readmit"), refusal);
+        assertTrue(refusal.startsWith("/data/MEMBERS: the file of known peers is missing"), refusal);
+        for (String advice : List.of("move /data aside", "node readmit " + number, "log dump /data ")) {
+            assertTrue(refusal.contains(advice), refusal);
+        }
         node.kill();
         assertFalse(node.disk().exists(MEMBERS));
         node.disk().plant(MEMBERS, members);

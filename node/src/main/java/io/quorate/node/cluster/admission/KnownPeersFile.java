@@ -94,14 +94,12 @@ public final class KnownPeersFile {
      * @param isAlone whether the configuration makes this node the only founder
      * @throws CorruptLogException if the node has peers
      */
-    public void checkNotNeeded(boolean isAlone) {
+    public void checkNotNeeded(NodeId self, boolean isAlone) {
         if (!isAlone || readSeen().getNodesCount() > 0) {
             throw new CorruptLogException(
                     directory.resolve(NAME),
-                    0,
-                    0,
                     "the file of known peers is missing; put it back if it was moved, or else: "
-                            + DirectoryAdvice.withOrWithoutPeers());
+                            + DirectoryAdvice.withOrWithoutPeers(self.value(), directory));
         }
     }
 

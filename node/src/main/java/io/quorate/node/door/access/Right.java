@@ -33,10 +33,14 @@ public record Right(Operation operation, Resource resource) {
     /** Repeats only the request, so it reveals neither the rules nor whether the resource exists. */
     Refusal refusalFor(String user) {
         Resource shown = printable();
+        String scope = equals(topic(Operation.DELETE, resource.name()))
+                ? "; the right delete is also needed to trim a topic or to change its retention"
+                : "";
         return Refusal.of(
                         Reason.PERMISSION_DENIED,
                         "user \"" + user + "\" may not " + operation.label() + " " + shown.label()
-                                + "; 'quorate acl check' says why, and an administrator can allow it with 'quorate acl add'")
+                                + "; 'quorate acl check' says why, and an administrator can allow it with 'quorate acl add'"
+                                + scope)
                 .with("user", user)
                 .with("operation", operation.label())
                 .with("resource", shown.kind().label())
