@@ -3,13 +3,16 @@ package io.quorate.logstore;
 
 import io.quorate.logstore.internal.journal.YoungEntries;
 import io.quorate.logstore.internal.log.KnownDamage;
+import io.quorate.logstore.internal.recovery.Substitutes;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import java.util.AbstractList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Gives up damaged entries that no replica has any more. Every intact entry stays, in the segments or in the journal.
@@ -30,20 +33,23 @@ public final class Losses {
      * open-ended damage may hide entries, substitutes also take the rest of the offsets that the log has reserved.
      *
      * @param substitute returns an entry with the id and the offsets of the lost one
-     * @return the entries that were replaced
+     * @param copies damaged entries that other replicas still have, by index. They are put back instead
+     * @return the entries that were replaced by substitutes
      */
-    public List<LostEntry> giveUp(Function<LostEntry, LogEntry> substitute) {
+    public List<LostEntry> giveUp(Function<LostEntry, LogEntry> substitute, Map<Long, LogEntry> copies) {
         Damage found = damage.orThrow();
         List<LostEntry> lost = found.isOpenEnded() ? repairs.possiblyLostEntries() : List.of();
         if (lost.isEmpty()) {
-            return giveUpKnown(substitute);
+            return giveUpKnown(substitute, copies);
         }
+        Substitutes all = Substitutes.of(lost, copies, repairs.young());
         TreeMap<Long, Supplier<LogEntry>> byIndex = new TreeMap<>();
         repairs.young().from(found.firstIndex()).forEach(kept -> byIndex.put(kept.index(), () -> kept));
-        lost.forEach(entry -> byIndex.put(entry.id().index(), () -> substitute.apply(entry)));
+        all.copies().forEach((index, copy) -> byIndex.put(index, () -> copy));
+        all.lost().forEach(entry -> byIndex.put(entry.id().index(), () -> substitute.apply(entry)));
         // One step, because a log that is whole again would not remember that it must skip offsets.
         repairs.repairPart(madeOnDemand(List.copyOf(byIndex.values())), found.firstIndex());
-        return lost;
+        return all.lost();
     }
 
     /** The substitutes for a lost segment may not fit into memory at once. */
@@ -65,7 +71,7 @@ public final class Losses {
      * Like {@link #giveUp}, for a log without records. Of open-ended damage, it drops the entries that neither a header
      * nor the journal tells.
      */
-    public List<LostEntry> giveUpKnown(Function<LostEntry, LogEntry> substitute) {
+    public List<LostEntry> giveUpKnown(Function<LostEntry, LogEntry> substitute, Map<Long, LogEntry> copies) {
         Damage found = damage.orThrow();
         if (found.isOpenEnded() && repairs.young().isEmpty()) {
             return giveUpLast(found, substitute);
@@ -76,9 +82,11 @@ public final class Losses {
                 return List.of();
             }
         }
-        List<LostEntry> lost = repairs.lostEntries();
-        repairs.replaceLost(lost.stream().map(substitute).toList());
-        return lost;
+        Substitutes all = Substitutes.of(repairs.lostEntries(), copies, repairs.young());
+        repairs.replaceLost(Stream.concat(
+                        all.copies().values().stream(), all.lost().stream().map(substitute))
+                .toList());
+        return all.lost();
     }
 
     private List<LostEntry> giveUpLast(Damage found, Function<LostEntry, LogEntry> substitute) {
@@ -102,6 +110,11 @@ public final class Losses {
     public long youngEnd() {
         YoungEntries young = repairs.young();
         return young.isEmpty() ? 0 : young.last().index() + 1;
+    }
+
+    /** The young entries of this inclusive range, also if damage hides them from reads. Limited like a read. */
+    public List<LogEntry> readYoung(long fromIndex, long toIndex, int maxBytes) {
+        return repairs.young().read(List.of(), Math.max(fromIndex, lastBeforeYoung() + 1), toIndex, maxBytes);
     }
 
     /** The index of the entry that the young entries follow; 0 if there are none. */

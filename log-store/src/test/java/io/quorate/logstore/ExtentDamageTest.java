@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -108,7 +109,7 @@ class ExtentDamageTest {
     private static List<LogEntry> giveUp(RandomLog log) {
         for (int round = 0; log.read().isEmpty(); round++) {
             assertTrue(round <= log.entries.size(), () -> "still " + log.store().damage());
-            log.store().losses().giveUp(ExtentDamageTest::marker);
+            log.store().losses().giveUp(ExtentDamageTest::marker, Map.of());
         }
         return log.read().orElseThrow();
     }

@@ -256,7 +256,8 @@ public sealed interface PeerMessage {
      * @param firstIndex the first index in the sender's log
      * @param intactEnd the index after the sender's last intact entry if its log is damaged too; otherwise 0
      * @param logEnd the index after the sender's last entry, or last young entry if its log is damaged; 0 if unknown
-     * @param entries the requested entries from the first one on, as far as they are committed and fit
+     * @param entries the requested entries from the first one on, as far as they are committed and fit. A damaged
+     *     sender starts with the first one that it has
      */
     record RepairReply(
             long groupId,

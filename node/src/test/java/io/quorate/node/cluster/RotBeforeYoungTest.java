@@ -30,9 +30,10 @@ import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@DisplayName("When the end of a segment rots, accepting the loss")
+@DisplayName("When a segment rots, accepting the loss")
 class RotBeforeYoungTest {
     private static final Path ROOT = Path.of("/data");
     private static final Path SEGMENT = ROOT.resolve("groups/1/00000000000000000001.log");
@@ -95,6 +96,42 @@ class RotBeforeYoungTest {
         bytes = Arrays.copyOf(bytes, Math.max(bytes.length, from + 8192));
         Arrays.fill(bytes, from, from + 8192, (byte) value);
         node.disk().plant(SEGMENT, bytes);
+    }
+
+    /** Overwrites the segment from within one record to within another. The later records stay intact. */
+    private static void rotBetween(VirtualNode node, int first, int last) {
+        byte[] bytes = node.disk().contents(SEGMENT);
+        String text = new String(bytes, StandardCharsets.ISO_8859_1);
+        Arrays.fill(bytes, text.indexOf("record " + first), text.indexOf("record " + last) + 1, (byte) 0xAA);
+        node.disk().plant(SEGMENT, bytes);
+    }
+
+    private void append(int from, int to) {
+        for (int i = from; i < to; i++) {
+            cluster.append(new TopicPartition("other", 0), plain("other"));
+            cluster.run(100);
+            cluster.append(orders, plain("record " + i));
+            cluster.run(100);
+        }
+    }
+
+    /** Checks that all replicas have markers at these offsets, and all other records as before. */
+    private void assertOnlyLost(List<LogEntry> before, long first, long next) {
+        cluster.run(5_000);
+        long end = marks(cluster.leader(orders), orders).highWatermark();
+        for (VirtualNode node : cluster.all()) {
+            cluster.await(
+                    node.id() + " has caught up",
+                    () -> VirtualCluster.localTail(node, orders) instanceof Result.Ok
+                            && marks(node, orders).highWatermark() >= end);
+            List<LogEntry> after = read(node);
+            assertEquals(
+                    before.stream()
+                            .filter(entry -> entry.baseOffset() < first || entry.baseOffset() >= next)
+                            .toList(),
+                    after.stream().filter(entry -> !LossMarker.isOne(entry)).toList());
+            assertEquals(read(cluster.node(1)), after);
+        }
     }
 
     private LostRecords acceptLoss(VirtualNode node, Integer... gone) {
@@ -202,6 +239,64 @@ class RotBeforeYoungTest {
             assertEquals(before.subList(SETTLED, RECORDS), after.subList(SETTLED, RECORDS));
         }
         assertEquals(RESERVED, cluster.append(orders, plain("more")).baseOffset);
+    }
+
+    @Test
+    @DisplayName("keeps the records of a lagging replica that ends within damage of known length")
+    void peerEndsWithinDamage() {
+        fill(3);
+        append(RECORDS, 15);
+        cluster.node(3).kill();
+        append(15, 20);
+        List<LogEntry> before = read(cluster.node(1));
+        for (VirtualNode node : List.of(cluster.node(1), cluster.node(2))) {
+            restartSettled(node);
+            node.kill();
+            rotBetween(node, RECORDS, 17);
+        }
+        cluster.all().forEach(VirtualNode::start);
+
+        assertEquals(new LostRecords(15, 18), acceptLoss(cluster.node(1)));
+
+        assertOnlyLost(before, 15, 18);
+    }
+
+    @ParameterizedTest(name = "the others lack the records {0} to {1}")
+    @CsvSource({"6, 10, 6, 9", "5, 6, 5, 7", "1, 5, 4, 6"})
+    @DisplayName("gives up only the records in which damage of known length overlaps")
+    void damageOverlaps(int first, int last, int firstLost, int nextKept) {
+        List<LogEntry> before = fill(3);
+        cluster.all().forEach(RotBeforeYoungTest::restartSettled);
+        cluster.all().forEach(VirtualNode::kill);
+        rotBetween(cluster.node(1), 4, 8);
+        rotBetween(cluster.node(2), first, last);
+        rotBetween(cluster.node(3), first, last);
+        cluster.all().forEach(VirtualNode::start);
+
+        assertEquals(new LostRecords(firstLost, nextKept), acceptLoss(cluster.node(1)));
+
+        assertOnlyLost(before, firstLost, nextKept);
+    }
+
+    @Test
+    @DisplayName("keeps the young entries of a peer that start earlier than those of the first replica")
+    void youngOfPeerStartEarlier() {
+        fill(3);
+        cluster.node(3).kill();
+        restartSettled(cluster.node(1));
+        restartSettled(cluster.node(2));
+        cluster.run(5_000);
+        append(RECORDS, 16);
+        List<LogEntry> before = read(cluster.node(1));
+        cluster.node(1).kill();
+        cluster.node(2).kill();
+        cluster.all().forEach(node -> rot(node, 1, 0xAA));
+        cluster.all().forEach(VirtualNode::start);
+
+        acceptLoss(cluster.node(1));
+        acceptLoss(cluster.node(2));
+
+        assertOnlyLost(before, 1, SETTLED);
     }
 
     @ParameterizedTest(name = "bytes of {0}")

@@ -11,11 +11,14 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.TermLimits;
+import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.LogEntry;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * A log in quarantine, and the changes that a repair makes to it. The methods block, so they run as {@link StoreTasks}.
@@ -80,15 +83,16 @@ record DamagedLog(GroupName name, LogStore store, long term, long committedIndex
      *
      * @param hasWholePeer whether an intact log reaches into the damage. It has not been compared with a log whose end
      *     is unknown, so it may have the damaged entries. Only that end is given up then
+     * @param copies the damaged entries that peers still have, by index
      */
-    LostRecords giveUp(Damage damage, boolean hasWholePeer) {
+    LostRecords giveUp(Damage damage, boolean hasWholePeer, Map<Long, LogEntry> copies) {
         List<LostEntry> lost = List.of();
         if (damage.isOpenEnded() && hasWholePeer) {
             store.losses().giveUpEnd();
         } else if (!InternalTopic.holdsRecords(name.topic())) {
-            lost = store.losses().giveUpKnown(LossMarker::inPlaceOf);
+            lost = store.losses().giveUpKnown(LossMarker::inPlaceOf, notTooNew(copies));
         } else {
-            lost = store.losses().giveUp(LossMarker::inPlaceOf);
+            lost = store.losses().giveUp(LossMarker::inPlaceOf, notTooNew(copies));
         }
         if (lost.isEmpty()) {
             List<SegmentInfo> segments = store.segments();
@@ -97,6 +101,16 @@ record DamagedLog(GroupName name, LogStore store, long term, long committedIndex
         }
         LostEntry last = lost.get(lost.size() - 1);
         return new LostRecords(lost.get(0).baseOffset(), last.baseOffset() + last.recordCount());
+    }
+
+    /** Terms never fall along a log, so this log never had an entry that is newer than the one after the damage. */
+    private Map<Long, LogEntry> notTooNew(Map<Long, LogEntry> copies) {
+        Map<Long, LogEntry> kept = new TreeMap<>(copies);
+        if (!kept.isEmpty()) {
+            long newest = plan().flatMap(RepairPlan::behind).map(EntryId::term).orElse(term);
+            kept.values().removeIf(copy -> copy.term() > newest);
+        }
+        return kept;
     }
 
     /** Enters the term of the last entry without a vote. That is safe: this member has not voted in a newer term. */

@@ -18,6 +18,9 @@ import java.util.List;
  * entries. Event loop only.
  */
 final class DamagedSource {
+    /** How many damaged entries are tried in search of an intact one, beyond the known damage. */
+    private static final int LOOK_AHEAD_ENTRIES = 64;
+
     private final Transport transport;
     private final StoreTasks tasks;
     private final LogStore store;
@@ -44,13 +47,41 @@ final class DamagedSource {
                 fault -> answer(from, request, List.of()));
     }
 
-    /** Empty if the entries are damaged here too, or if the repair has replaced them with a snapshot. Blocks. */
+    /** The first intact entries of the range. They start later if its first entry is damaged or trimmed. Blocks. */
     private List<LogEntry> intact(PeerMessage.RepairRequest request) {
-        if (request.fromIndex() < store.firstIndex()) {
-            return List.of();
+        long last = Math.min(request.toIndex(), intactEnd() - 1);
+        long index = Math.max(request.fromIndex(), store.firstIndex());
+        for (int tried = 0; index <= last && tried < LOOK_AHEAD_ENTRIES; tried++) {
+            List<LogEntry> found = read(index, last);
+            if (found.isEmpty() && index < last) {
+                found = read(index, lastBeforeDamage(index, last));
+            }
+            if (!found.isEmpty()) {
+                return found;
+            }
+            index = nextAfter(index, last);
         }
+        return store.losses().readYoung(request.fromIndex(), request.toIndex(), RepairSource.PIECE_BYTES);
+    }
+
+    /** The store knows only its first damage. Behind that, only a single entry can be read without meeting more. */
+    private long lastBeforeDamage(long index, long last) {
+        return Math.max(
+                index, Math.min(last, store.damage().map(Damage::firstIndex).orElse(index) - 1));
+    }
+
+    private long nextAfter(long damaged, long last) {
+        return store.damage()
+                        .filter(damage -> damage.firstIndex() <= damaged && damaged <= damage.lastIndex())
+                        .map(damage -> Math.min(last, damage.lastIndex()))
+                        .orElse(damaged)
+                + 1;
+    }
+
+    /** Empty if one of the entries is damaged. */
+    private List<LogEntry> read(long fromIndex, long toIndex) {
         try {
-            return store.read(request.fromIndex(), request.toIndex(), RepairSource.PIECE_BYTES);
+            return store.read(fromIndex, toIndex, RepairSource.PIECE_BYTES);
         } catch (CorruptLogException damagedHereToo) {
             return List.of();
         }

@@ -8,7 +8,9 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.partition.PartitionRefusals;
+import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -79,15 +81,28 @@ final class LossAcceptance {
         asked = asked.filter(part -> !part.peer().equals(peer));
     }
 
-    /** The task that gives up the damaged entries. It blocks. */
-    Supplier<Result<LostRecords>> givingUp() {
-        Damage damage = log.store().damage().orElseThrow();
+    /** The last index at which a marker could replace a peer's entry. The order of the replicas protects later ones. */
+    long lastAtRisk(Damage damage) {
+        if (!damage.isOpenEnded()) {
+            return damage.lastIndex();
+        }
+        return check.wholePeerMayHave(damage.firstIndex())
+                ? 0
+                : log.store().losses().lastBeforeYoung();
+    }
+
+    /** The task that gives up the damaged entries, except those of which there are copies. It blocks. */
+    Supplier<Result<LostRecords>> givingUp(Damage damage, Map<Long, LogEntry> copies) {
         boolean hasWholePeer = check.wholePeerMayHave(damage.firstIndex());
         return () -> {
             try {
-                return new Result.Ok<>(log.giveUp(damage, hasWholePeer));
+                return new Result.Ok<>(log.giveUp(damage, hasWholePeer, copies));
             } catch (IllegalArgumentException cannot) {
-                return new Result.Refused<>(refusal(String.valueOf(cannot.getMessage())));
+                String cure = copies.isEmpty()
+                        ? ""
+                        : "; another node has some of the damaged entries: accept the loss there first, or "
+                                + CopySearch.WITHOUT_PEER;
+                return new Result.Refused<>(refusal(cannot.getMessage() + cure));
             }
         };
     }

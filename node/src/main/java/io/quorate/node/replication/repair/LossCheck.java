@@ -62,6 +62,11 @@ final class LossCheck {
         ends.remove(peer);
     }
 
+    /** The peers that have answered their latest request. */
+    List<NodeId> answering() {
+        return List.copyOf(ends.keySet());
+    }
+
     /** Whether a replica with an intact log may have this entry. An older release does not tell where its log ends. */
     boolean wholePeerMayHave(long index) {
         return ends.values().stream().anyMatch(end -> end.isOfWholeLog() && (end.last() == 0 || end.last() > index));

@@ -89,7 +89,6 @@ final class ReplicaRepair {
     private final NodeId self;
     private final GuardedLoop loop;
     private final Transport transport;
-    private final ReplicaObserver observer;
     private final RepairQueue queue;
     private final GroupName name;
     private final DamagedLog log;
@@ -97,6 +96,8 @@ final class ReplicaRepair {
     private final DamagedSource source;
     private final LossCheck lossCheck;
     private final LossAcceptance loss;
+    private final CopySearch search;
+    private final GivingUp givingUp;
     private final Supplier<List<NodeId>> sources;
     private final Listener listener;
 
@@ -151,7 +152,6 @@ final class ReplicaRepair {
         this.self = self;
         this.loop = loop;
         this.transport = transport;
-        this.observer = observer;
         this.queue = queue;
         this.name = log.name();
         this.log = log;
@@ -159,6 +159,8 @@ final class ReplicaRepair {
         this.source = new DamagedSource(transport, tasks, log.store());
         this.lossCheck = new LossCheck(self);
         this.loss = new LossAcceptance(self, log, lossCheck);
+        this.search = new CopySearch(loop, transport, log, lossCheck, timeout, () -> ++round);
+        this.givingUp = new GivingUp(self, log, tasks, observer, loss, search);
         this.sources = sources;
         this.listener = listener;
     }
@@ -185,6 +187,7 @@ final class ReplicaRepair {
         stopped = true;
         timer.cancel();
         leaveQueue();
+        givingUp.stop();
         tasks.stop(then);
     }
 
@@ -298,6 +301,10 @@ final class ReplicaRepair {
     }
 
     void onReply(NodeId from, PeerMessage.RepairReply reply) {
+        if (search.awaits(reply)) {
+            search.onReply(from, reply);
+            return;
+        }
         if (!awaits(reply.round())) {
             timeout.onLateReply(reply.round(), round);
             return;
@@ -309,7 +316,7 @@ final class ReplicaRepair {
             askNext("node " + from.value() + " sent entries that it does not know to be committed");
             return;
         }
-        if (comparing && reply.entries().isEmpty()) {
+        if (comparing && (reply.entries().isEmpty() || reply.entries().get(0).index() > wanted)) {
             askNext("no leader can commit anything, and node " + from.value() + " does not have entry " + wanted);
             return;
         }
@@ -414,7 +421,7 @@ final class ReplicaRepair {
         leaveQueue();
         forgetFetched();
         noPeerHasEntries = false;
-        loss.nextIntactPart().ifPresentOrElse(part -> askForIntact(part, answer), () -> giveUp(answer));
+        loss.nextIntactPart().ifPresentOrElse(part -> askForIntact(part, answer), () -> giveUp(gone, answer));
     }
 
     private void askForIntact(LossAcceptance.IntactPart part, Consumer<Result<LostRecords>> answer) {
@@ -442,30 +449,20 @@ final class ReplicaRepair {
         }
     }
 
-    /** Fetches nothing, so it needs no turn. A turn that came later would inspect a log that is in use again. */
-    private void giveUp(Consumer<Result<LostRecords>> answer) {
+    /** Takes no turn. A turn that came later would inspect a log that is in use again. */
+    private void giveUp(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
         phase = Phase.MENDING;
-        progress = "gives up the lost records";
-        tasks.run(
-                loss.givingUp(),
-                result -> {
-                    if (result instanceof Result.Ok<LostRecords> lost) {
-                        LOG.warn("{} on {}: the loss of {} was accepted", name, self, lost.value());
-                        observer.onLossAccepted(name.groupId(), lost.value());
-                    }
-                    answer.accept(result);
-                    pauses = 0;
-                    if (log.store().damage().isPresent()) {
-                        pause("there is more damage");
-                    } else {
-                        listener.onRepaired();
-                    }
-                },
-                fault -> {
-                    answer.accept(new Result.Refused<>(loss.interruptedBy(fault, canPass(fault))));
-                    onFault(fault);
-                },
-                () -> answer.accept(new Result.Refused<>(loss.interruptedByStop())));
+        progress = "gives up the records that no other replica has";
+        givingUp.start(gone, answer, this::onGivenUp, this::onFault);
+    }
+
+    private void onGivenUp() {
+        pauses = 0;
+        if (log.store().damage().isPresent()) {
+            pause("there is more damage");
+        } else {
+            listener.onRepaired();
+        }
     }
 
     private Optional<String> whyNotYet(Set<Integer> gone) {
@@ -563,7 +560,7 @@ final class ReplicaRepair {
     }
 
     /** A shortage can pass. Further damage is now known to the store, so the next attempt plans for it. */
-    private static boolean canPass(StorageException fault) {
+    static boolean canPass(StorageException fault) {
         return fault instanceof ShortageException || fault instanceof CorruptLogException;
     }
 

@@ -6,6 +6,7 @@ import io.quorate.node.seam.GuardedLoop;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Runs the disk work of one repair in the background, and lets a stop wait for that work. Event loop only. */
 final class StoreTasks {
@@ -14,6 +15,7 @@ final class StoreTasks {
     private int underWay;
     private boolean stopped;
     private Runnable onStopped = () -> {};
+    private @Nullable Runnable onIdle;
 
     StoreTasks(GuardedLoop loop, Executor backgroundExecutor) {
         this.loop = loop;
@@ -39,11 +41,26 @@ final class StoreTasks {
         underWay--;
         if (!stopped) {
             receiver.accept(outcome);
+            runIfIdle();
             return;
         }
         onDropped.run();
         if (underWay == 0) {
             onStopped.run();
+        }
+    }
+
+    /** Runs {@code then} as soon as no work is under way, unless {@link #stop} comes first. One caller at a time. */
+    void whenIdle(Runnable then) {
+        onIdle = then;
+        runIfIdle();
+    }
+
+    private void runIfIdle() {
+        Runnable then = onIdle;
+        if (then != null && !isBusy() && !stopped) {
+            onIdle = null;
+            then.run();
         }
     }
 
