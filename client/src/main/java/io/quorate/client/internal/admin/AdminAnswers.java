@@ -16,11 +16,14 @@ import io.quorate.v1.NodeStanding;
 import io.quorate.v1.NodeState;
 import io.quorate.v1.Partition;
 import io.quorate.v1.ReplicaRole;
+import io.quorate.v1.Setting;
 import io.quorate.v1.Topic;
 import io.quorate.v1.TrimResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /** Converts answers of the cluster to the public records of {@link Admin}. */
 final class AdminAnswers {
@@ -49,8 +52,8 @@ final class AdminAnswers {
                 Duration.ofMillis(topic.getConfig().getRetentionMs()),
                 topic.getConfig().getRetentionBytes(),
                 topic.getPartitionsList().stream().map(AdminAnswers::partition).toList(),
-                topic.getSettingsMap(),
-                topic.getDefaultSettingsMap());
+                byName(topic.getSettingsList()),
+                byName(topic.getDefaultSettingsList()));
     }
 
     static TailInfo tail(GetTailResponse response) {
@@ -107,5 +110,11 @@ final class AdminAnswers {
     private static String role(ReplicaRole role) {
         String name = role.name();
         return name.startsWith(ROLE_PREFIX) ? name.substring(ROLE_PREFIX.length()) : name;
+    }
+
+    static Map<String, String> byName(List<Setting> settings) {
+        Map<String, String> byName = new TreeMap<>();
+        settings.forEach(setting -> byName.put(setting.getKey(), setting.getValue()));
+        return byName;
     }
 }

@@ -41,6 +41,7 @@ import io.quorate.v1.ReadmitNode;
 import io.quorate.v1.Rebalance;
 import io.quorate.v1.RemoveNode;
 import io.quorate.v1.ReplaceNode;
+import io.quorate.v1.Setting;
 import io.quorate.v1.Topic;
 import io.quorate.v1.TopicConfig;
 import io.quorate.v1.TopicServiceGrpc;
@@ -74,7 +75,7 @@ public final class ClusterAdmin implements AsyncAdmin {
                 .setPartitions(partitions)
                 .setReplicationFactor(replicationFactor)
                 .setConfig(config(options))
-                .putAllSettings(options.settings())
+                .addAllSettings(settingsOf(options))
                 .build();
         String what = "creation of topic '" + topic + "'";
         return MetadataRoute.change(cluster, what, TopicServiceGrpc.getCreateTopicMethod(), request)
@@ -116,7 +117,7 @@ public final class ClusterAdmin implements AsyncAdmin {
     /** Only a node can read a value such as "7d". So a value by name counts only if the answer has the same text. */
     private static boolean hasSettings(TopicInfo topic, CreateTopicRequest request) {
         TopicConfig config = request.getConfig();
-        Map<String, String> byName = request.getSettingsMap();
+        Map<String, String> byName = AdminAnswers.byName(request.getSettingsList());
         return (config.getMaxBatchBytes() == 0 || topic.maxBatchBytes() == config.getMaxBatchBytes())
                 && (byName.containsKey("retention.ms") || topic.retention().toMillis() == config.getRetentionMs())
                 && (byName.containsKey("retention.bytes") || topic.retentionBytes() == config.getRetentionBytes())
@@ -182,7 +183,7 @@ public final class ClusterAdmin implements AsyncAdmin {
                 .setPartitions(partitions)
                 .setReplicationFactor(replicationFactor)
                 .setConfig(config(options))
-                .putAllSettings(options.settings());
+                .addAllSettings(settingsOf(options));
         return describe(topic, what)
                 .thenApply(found ->
                         groupId(requireNames(found, options, what, "nothing was changed", Outcome.NOT_APPLIED)))
@@ -374,5 +375,14 @@ public final class ClusterAdmin implements AsyncAdmin {
     @Override
     public CompletableFuture<List<NodeAnswer>> describeNodes() {
         return NodeSurvey.askAll(cluster);
+    }
+
+    private static List<Setting> settingsOf(TopicOptions options) {
+        return options.settings().entrySet().stream()
+                .map(entry -> Setting.newBuilder()
+                        .setKey(entry.getKey())
+                        .setValue(entry.getValue())
+                        .build())
+                .toList();
     }
 }

@@ -103,7 +103,7 @@ public final class MetadataCodec {
                 .setTopic(create.topic())
                 .setReplicationFactor(create.replicationFactor())
                 .addAllPlacements(placements(create.placements()));
-        return command.putAllSettings(
+        return command.addAllSettings(
                 RegistryCodec.writeSettings(create.settings().asChange(), command));
     }
 
@@ -114,7 +114,7 @@ public final class MetadataCodec {
                 .setPartitionsBefore(alter.partitionsBefore())
                 .addAllAdded(placements(alter.added()))
                 .setReplicationFactor(alter.replicationFactor());
-        return command.putAllSettings(RegistryCodec.writeSettings(alter.settings(), command));
+        return command.addAllSettings(RegistryCodec.writeSettings(alter.settings(), command));
     }
 
     /** @throws UnreadableLogException if this release cannot read the command */
@@ -183,7 +183,7 @@ public final class MetadataCodec {
                         command.getCreateTopic().getReplicationFactor(),
                         RegistryCodec.readSettings(
                                         command.getCreateTopic(),
-                                        command.getCreateTopic().getSettingsMap())
+                                        command.getCreateTopic().getSettingsList())
                                 .applyTo(TopicSettings.DEFAULT),
                         nodes(command.getCreateTopic().getPlacementsList()));
             case DELETE_TOPIC ->
@@ -195,7 +195,7 @@ public final class MetadataCodec {
                         command.getAlterTopic().getTopic(),
                         command.getAlterTopic().getGroupId(),
                         RegistryCodec.readSettings(
-                                command.getAlterTopic(), command.getAlterTopic().getSettingsMap()),
+                                command.getAlterTopic(), command.getAlterTopic().getSettingsList()),
                         command.getAlterTopic().getPartitionsBefore(),
                         nodes(command.getAlterTopic().getAddedList()),
                         command.getAlterTopic().getReplicationFactor());

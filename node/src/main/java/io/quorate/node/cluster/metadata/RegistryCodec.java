@@ -12,11 +12,13 @@ import io.quorate.internal.v1.RegisteredPartition;
 import io.quorate.internal.v1.RegisteredTopic;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.SettingsCodec;
 import io.quorate.node.cluster.security.AccessCodec;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
+import io.quorate.v1.Setting;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -93,7 +95,7 @@ final class RegistryCodec {
     private static RegisteredTopic.Builder encode(TopicState topic) {
         RegisteredTopic.Builder encoded =
                 RegisteredTopic.newBuilder().setTopic(topic.name()).setReplicationFactor(topic.replicationFactor());
-        encoded.putAllSettings(writeSettings(topic.settings().asChange(), encoded));
+        encoded.addAllSettings(writeSettings(topic.settings().asChange(), encoded));
         for (TopicState.PartitionState partition : topic.partitions()) {
             RegisteredPartition.Builder members = encoded.addPartitionsBuilder()
                     .setGroupId(partition.groupId())
@@ -166,7 +168,7 @@ final class RegistryCodec {
         return new TopicState(
                 topic.getTopic(),
                 topic.getReplicationFactor(),
-                readSettings(topic, topic.getSettingsMap()).applyTo(TopicSettings.DEFAULT),
+                readSettings(topic, topic.getSettingsList()).applyTo(TopicSettings.DEFAULT),
                 partitions);
     }
 
@@ -196,7 +198,7 @@ final class RegistryCodec {
     }
 
     /** Sets the three fields in a command or a topic, and returns the other settings, for its map. */
-    static Map<String, String> writeSettings(TopicSettings.Change settings, Message.Builder message) {
+    static List<Setting> writeSettings(TopicSettings.Change settings, Message.Builder message) {
         SortedMap<String, String> others = new TreeMap<>(settings.values());
         for (OwnField own : OWN_FIELDS) {
             others.remove(own.setting().name());
@@ -206,11 +208,11 @@ final class RegistryCodec {
                 message.setField(field, isInt ? (Object) Math.toIntExact(value) : (Object) value);
             });
         }
-        return others;
+        return SettingsCodec.encode(others);
     }
 
-    static TopicSettings.Change readSettings(Message message, Map<String, String> map) {
-        SortedMap<String, String> all = new TreeMap<>(map);
+    static TopicSettings.Change readSettings(Message message, List<Setting> others) {
+        SortedMap<String, String> all = new TreeMap<>(SettingsCodec.decode(others));
         for (OwnField own : OWN_FIELDS) {
             FieldDescriptor field = message.getDescriptorForType().findFieldByName(own.name());
             if (message.hasField(field)) {

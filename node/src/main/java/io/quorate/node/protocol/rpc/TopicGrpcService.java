@@ -8,6 +8,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.SettingsCodec;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.v1.AlterTopicRequest;
@@ -64,7 +65,7 @@ public final class TopicGrpcService implements BindableService {
                                 request.getTopic(),
                                 Requests.count("partitions", request.getPartitions()),
                                 Requests.count("replication_factor", request.getReplicationFactor()),
-                                settings(request.getConfig(), request.getSettingsMap())
+                                settings(request.getConfig(), SettingsCodec.decode(request.getSettingsList()))
                                         .applyTo(TopicSettings.DEFAULT),
                                 result -> Answers.send(client, result, topic -> CreateTopicResponse.newBuilder()
                                         .setTopic(ViewCodec.withDefaults(topic))
@@ -105,7 +106,7 @@ public final class TopicGrpcService implements BindableService {
                         .alterTopic(
                                 request.getTopic(),
                                 Requests.number("group_id", request.getGroupId()),
-                                settings(request.getConfig(), request.getSettingsMap()),
+                                settings(request.getConfig(), SettingsCodec.decode(request.getSettingsList())),
                                 Requests.count("partitions", request.getPartitions()),
                                 Requests.count("replication_factor", request.getReplicationFactor()),
                                 result -> Answers.send(client, result, topic -> AlterTopicResponse.newBuilder()

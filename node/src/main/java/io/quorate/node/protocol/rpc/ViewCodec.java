@@ -13,6 +13,7 @@ import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.SettingsCodec;
 import io.quorate.node.cluster.security.AccessMessages;
 import io.quorate.v1.Clock;
 import io.quorate.v1.DescribeClusterResponse;
@@ -75,9 +76,9 @@ final class ViewCodec {
                         .setRetentionBytes(settings.get(TopicSetting.RETENTION_BYTES)));
         TopicSetting.all().forEach((name, setting) -> {
             if (settings.given().containsKey(name)) {
-                topic.putSettings(name, String.valueOf(settings.get(setting)));
+                topic.addSettings(SettingsCodec.encode(name, String.valueOf(settings.get(setting))));
             } else if (withDefaults) {
-                topic.putDefaultSettings(name, String.valueOf(settings.get(setting)));
+                topic.addDefaultSettings(SettingsCodec.encode(name, String.valueOf(settings.get(setting))));
             }
         });
         view.partitions().forEach(partition -> topic.addPartitions(toProto(partition)));

@@ -111,7 +111,7 @@ public final class JsonInput {
                 continue;
             }
             requireFirst(given, field, prefix + name);
-            if (field.proto().isMapField()) {
+            if (Shape.isMap(field.proto())) {
                 map(field, message, prefix + name);
             } else if (field.proto().isRepeated()) {
                 list(field, message, prefix + name);

@@ -87,7 +87,7 @@ public final class JsonOutput {
     }
 
     private static void value(JsonWriter json, FieldDescriptor field, Object value) throws IOException {
-        if (field.isMapField()) {
+        if (Shape.isMap(field)) {
             FieldDescriptor key = field.getMessageType().findFieldByName("key");
             FieldDescriptor text = field.getMessageType().findFieldByName("value");
             json.beginObject();

@@ -41,7 +41,7 @@ public final class Schemas {
 
     public Map<String, Object> of(Shape.Field field) {
         FieldDescriptor proto = field.proto();
-        if (proto.isMapField()) {
+        if (Shape.isMap(proto)) {
             return object(
                     "type",
                     "object",

@@ -4,6 +4,7 @@ package io.quorate.node.protocol.http.json;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.quorate.v1.Setting;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -101,5 +102,12 @@ public record Shape(Descriptor message, List<Field> fields) {
         String known = fields.stream().map(Field::name).collect(Collectors.joining(", "));
         throw new BadInputException(
                 prefix + name, "is not known here; " + (known.isEmpty() ? "leave it out" : "use one of: " + known));
+    }
+
+    /** Whether the field is an object in JSON, with a member for each element. */
+    static boolean isMap(FieldDescriptor field) {
+        return field.isRepeated()
+                && field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
+                && field.getMessageType().equals(Setting.getDescriptor());
     }
 }

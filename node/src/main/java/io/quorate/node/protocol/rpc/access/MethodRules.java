@@ -7,6 +7,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.quorate.node.api.TopicSetting;
+import io.quorate.node.cluster.SettingsCodec;
 import io.quorate.node.door.access.Action;
 import io.quorate.node.door.access.Actions;
 import io.quorate.v1.AlterTopicRequest;
@@ -78,7 +79,8 @@ final class MethodRules {
                 request.getTopic(),
                 request.getConfig().hasRetentionMs()
                         || request.getConfig().hasRetentionBytes()
-                        || request.getSettingsMap().keySet().stream().anyMatch(TopicSetting::deletesRecords));
+                        || SettingsCodec.decode(request.getSettingsList()).keySet().stream()
+                                .anyMatch(TopicSetting::deletesRecords));
     }
 
     private static List<MethodRule<?, ?>> groups() {
