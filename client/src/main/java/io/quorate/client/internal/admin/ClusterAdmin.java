@@ -119,7 +119,8 @@ public final class ClusterAdmin implements AsyncAdmin {
         TopicConfig config = request.getConfig();
         Map<String, String> byName = AdminAnswers.byName(request.getSettingsList());
         return (config.getMaxBatchBytes() == 0 || topic.maxBatchBytes() == config.getMaxBatchBytes())
-                && (byName.containsKey("retention.ms") || topic.retention().toMillis() == config.getRetentionMs())
+                && (byName.containsKey("retention.ms")
+                        || Durations.millis(topic.retention()) == config.getRetentionMs())
                 && (byName.containsKey("retention.bytes") || topic.retentionBytes() == config.getRetentionBytes())
                 && topic.settings().entrySet().containsAll(byName.entrySet());
     }
