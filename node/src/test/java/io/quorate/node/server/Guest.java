@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
@@ -67,9 +69,24 @@ record Guest(Channel channel, HttpClient http, int httpPort, String authorizatio
     static Message parse(MethodDescriptor<?, ?> method, String json) {
         Message prototype = (Message) ((PrototypeMarshaller<?>) method.getRequestMarshaller()).getMessagePrototype();
         Message.Builder request = prototype.newBuilderForType();
-        assertDoesNotThrow(
-                () -> JsonFormat.parser().merge(JsonParser.parseString(json).toString(), request));
+        assertDoesNotThrow(() -> JsonFormat.parser().merge(withPairs(json).toString(), request));
         return request.build();
+    }
+
+    /** Settings are an object in HTTP, and a list of pairs in protobuf's own JSON. */
+    private static JsonObject withPairs(String json) {
+        JsonObject request = JsonParser.parseString(json).getAsJsonObject();
+        if (request.has("settings")) {
+            JsonArray pairs = new JsonArray();
+            request.getAsJsonObject("settings").asMap().forEach((key, value) -> {
+                JsonObject pair = new JsonObject();
+                pair.addProperty("key", key);
+                pair.add("value", value);
+                pairs.add(pair);
+            });
+            request.add("settings", pairs);
+        }
+        return request;
     }
 
     /** Waits for the end of the call, and tries again during an election. */
