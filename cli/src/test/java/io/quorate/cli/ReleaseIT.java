@@ -65,7 +65,7 @@ class ReleaseIT {
         assertTrue(quorate.run("version", "-o", "json").contains("\"commit\":\"" + commit() + "\""));
     }
 
-    /** What the build has noted. Empty if the sources do not know their commit. */
+    /** The commit that the build has noted. Empty if the sources do not know it. */
     private static String commit() throws IOException {
         return Files.readString(Path.of("target/classes/META-INF/quorate-commit"))
                 .strip();

@@ -71,7 +71,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The parts of a node that exist only after admission: the registry, the replicas and the services that they share.
- * This class creates the parts, passes events between them and runs their timers. Event loop only.
+ * This class creates the parts, passes events between them and runs their timers. It is long because the parts
+ * need each other, so their order of creation stands in one place. Event loop only.
  */
 final class AdmittedNode {
     private static final Logger LOG = LoggerFactory.getLogger(NodeRuntime.class);

@@ -45,7 +45,7 @@ class DoorTest implements Caller.Listener {
     private final Door door = security.door(Assertions::fail);
     private final String token = Token.newText(new Random(1)::nextBytes);
 
-    /** What the door has told the protocol, in order. */
+    /** The door's messages to the protocol, in order. */
     private final List<String> told = new ArrayList<>();
 
     private Caller ann;

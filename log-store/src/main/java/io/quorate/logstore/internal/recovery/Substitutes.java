@@ -13,7 +13,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * What takes the place of damaged entries.
+ * The entries that take the place of damaged ones.
  *
  * @param copies the entries that other replicas still had, by index
  * @param lost the other entries. Their terms and offsets may be guesses, so they are fitted between the copies
