@@ -540,7 +540,7 @@ final class AdmittedNode {
             ticked.leadsNothingBut(from, leads);
         }
         disk.onPeer(from, status.diskFull(), status.diskStalled());
-        boolean peerChanged = peers.onStatus(from, status.clientAddress(), status.incarnation(), status.peerAddress());
+        boolean peerChanged = peers.onStatus(from, status);
         if (levelChanged || peerChanged) {
             metadata.keepUp();
         }

@@ -6,6 +6,7 @@ import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.api.Topology;
 import io.quorate.node.cluster.admission.Absence;
 import io.quorate.node.cluster.events.FollowerLag;
 import io.quorate.node.cluster.metadata.Change;
@@ -16,6 +17,7 @@ import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.disk.DiskWatch;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.repair.Scrubber;
 import io.quorate.node.time.ClusterClock;
@@ -28,6 +30,7 @@ import java.util.OptionalInt;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Builds this node's {@link ClusterView}. Event loop only. */
 final class ClusterDescription {
@@ -72,6 +75,18 @@ final class ClusterDescription {
         this.warnings = warnings;
     }
 
+    Topology topology() {
+        return new RegistryTopology(metadata, peers, this);
+    }
+
+    /** Returns the topics of users, by name. */
+    List<ClusterView.TopicView> topics() {
+        return metadata.registry().topics().values().stream()
+                .filter(topic -> !topic.isInternal())
+                .map(this::topic)
+                .toList();
+    }
+
     ClusterView view() {
         return view(metadata.registry().topics().values(), replicas.views());
     }
@@ -95,7 +110,8 @@ final class ClusterDescription {
                     peers.lastContactMillis(node),
                     standing(node),
                     peers.featureLevel(node),
-                    trouble(node)));
+                    trouble(node),
+                    kafkaAddress(metadata.registry(), peers, node)));
         }
         List<ClusterView.TopicView> topics = new ArrayList<>();
         List<ClusterView.TopicView> internalTopics = new ArrayList<>();
@@ -116,7 +132,23 @@ final class ClusterDescription {
                 Optional.of(time.view()),
                 internalTopics,
                 security.get(),
-                warnings.all());
+                Stream.concat(warnings.all().stream(), missingKafkaPorts(nodes).stream())
+                        .toList());
+    }
+
+    /** Counts only nodes that have reported their ports. */
+    private Optional<String> missingKafkaPorts(List<ClusterView.NodeView> nodes) {
+        List<String> without = nodes.stream()
+                .filter(node -> node.up()
+                        && peers.toldOfItself(new NodeId(node.nodeId())).isPresent())
+                .filter(node -> node.kafkaAddress().isEmpty())
+                .map(node -> Integer.toString(node.nodeId()))
+                .toList();
+        return settings.kafkaAddress().isEmpty() || without.isEmpty()
+                ? Optional.empty()
+                : Optional.of("Kafka's clients cannot use the partitions and groups that are led by node "
+                        + String.join(" or ", without)
+                        + ", where the Kafka port is closed; set kafka.listen on every node");
     }
 
     private String peerAddress(NodeId node) {
@@ -165,27 +197,35 @@ final class ClusterDescription {
         List<ClusterView.PartitionView> partitions =
                 new ArrayList<>(topic.partitions().size());
         for (TopicState.PartitionState partition : topic.partitions()) {
-            Leaders.Leadership leadership = leaders.of(partition.groupId());
+            Topology.Leader leader = leaderOf(partition.groupId());
             partitions.add(new ClusterView.PartitionView(
                     partitions.size(),
                     partition.groupId(),
-                    values(partition.replicas()),
-                    // A leader that has died cannot report that it has stopped.
-                    leadership
-                            .leader()
-                            .filter(peers::takesPart)
-                            .map(NodeId::value)
-                            .orElse(0),
-                    leadership.generation(),
-                    values(partition.leaving()),
-                    values(partition.joining())));
+                    nodeIds(partition.target()),
+                    leader.nodeId(),
+                    leader.generation(),
+                    nodeIds(partition.leaving()),
+                    nodeIds(partition.joining())));
         }
         return new ClusterView.TopicView(
                 topic.name(), topic.replicationFactor(), settingsInEffect(settings, topic), partitions);
     }
 
-    private static List<Integer> values(List<NodeId> nodes) {
-        return nodes.stream().map(NodeId::value).toList();
+    Topology.Leader leaderOf(long groupId) {
+        Leaders.Leadership known = leaders.of(groupId);
+        // A leader that has died cannot report that it has stopped.
+        boolean isHeard =
+                known.leader().isPresent() && peers.takesPart(known.leader().get());
+        return new Topology.Leader(isHeard ? known.leader().get().value() : 0, known.generation());
+    }
+
+    /** Uses no stream, because a listing calls this three times for each partition. */
+    private static List<Integer> nodeIds(List<NodeId> members) {
+        Integer[] ids = new Integer[members.size()];
+        for (int i = 0; i < ids.length; i++) {
+            ids[i] = MemberId.node(members.get(i)).value();
+        }
+        return List.of(ids);
     }
 
     static TopicSettings settingsInEffect(NodeSettings settings, TopicState topic) {
@@ -202,6 +242,14 @@ final class ClusterDescription {
         }
         long ofTopic = topic.settings().get(TopicSetting.MAX_BATCH_BYTES);
         return ofTopic == 0 ? settings.maxBatchBytes() : Math.min(ofTopic, settings.maxTopicBatchBytes());
+    }
+
+    /** Returns a node's Kafka address: the one in its status, or else the one in the registry. Empty if it has none. */
+    static String kafkaAddress(MetadataStateMachine registry, Peers peers, NodeId node) {
+        return peers.toldOfItself(node)
+                .map(Change.RegisterNode::kafkaAddress)
+                .or(() -> Optional.ofNullable(registry.nodes().get(node)).map(NodeRecord::kafkaAddress))
+                .orElse("");
     }
 
     /** Returns a node's client address: the one in its status, or else the one in the registry. */

@@ -59,6 +59,7 @@ final class Contacts {
         return new Gossip.Self(
                 settings.clientAddress(),
                 settings.ownPeerAddress(),
+                settings.kafkaAddress(),
                 incarnation,
                 // With a copied or outdated directory, the node claims no admission. It asks its peers instead.
                 now.origin() == PeerMessage.Origin.ORIGINAL ? records.durable().admission() : OptionalInt.empty(),

@@ -31,6 +31,7 @@ import java.util.SortedMap;
  * @param joins whether a node with an empty disk joins an existing cluster instead of founding one
  * @param fileRoom how many partitions the limit on open files allows
  * @param groups the times and sizes of consumer groups
+ * @param kafkaAddress the address (host:port) that this node announces for Kafka's clients; empty if that port is off
  */
 public record NodeSettings(
         String clusterId,
@@ -49,7 +50,8 @@ public record NodeSettings(
         ScrubSettings scrub,
         boolean joins,
         FileRoom fileRoom,
-        GroupSettings groups) {
+        GroupSettings groups,
+        String kafkaAddress) {
     /** Leaves room for the rest of a message within the 4 MiB that gRPC clients accept by default. */
     public static final int DEFAULT_MAX_BATCH_BYTES = (4 << 20) - (64 << 10);
 
@@ -59,7 +61,7 @@ public record NodeSettings(
     public static final long DEFAULT_MAX_UNREAD_BYTES = 128 << 20;
     public static final long DEFAULT_MAX_EVENT_BYTES = 4 << 20;
 
-    /** Creates settings without a limit on open files, and with the defaults for consumer groups. */
+    /** Creates settings without a limit on open files or a Kafka port, and with the defaults for consumer groups. */
     public NodeSettings(
             String clusterId,
             NodeId nodeId,
@@ -93,7 +95,8 @@ public record NodeSettings(
                 scrub,
                 joins,
                 FileRoom.UNLIMITED,
-                GroupSettings.DEFAULT);
+                GroupSettings.DEFAULT,
+                "");
     }
 
     /** Creates settings for a founder, with the defaults for tails, events and scrubbing. */
@@ -141,19 +144,23 @@ public record NodeSettings(
     }
 
     public NodeSettings with(FileRoom room) {
-        return with(peerAddresses, clientAddress, room, groups);
+        return with(peerAddresses, clientAddress, room, groups, kafkaAddress);
     }
 
     public NodeSettings with(GroupSettings otherGroups) {
-        return with(peerAddresses, clientAddress, fileRoom, otherGroups);
+        return with(peerAddresses, clientAddress, fileRoom, otherGroups, kafkaAddress);
     }
 
     public NodeSettings withAddresses(SortedMap<NodeId, String> peers, String client) {
-        return with(peers, client, fileRoom, groups);
+        return with(peers, client, fileRoom, groups, kafkaAddress);
+    }
+
+    public NodeSettings withKafkaAddress(String kafka) {
+        return with(peerAddresses, clientAddress, fileRoom, groups, kafka);
     }
 
     private NodeSettings with(
-            SortedMap<NodeId, String> peers, String client, FileRoom room, GroupSettings otherGroups) {
+            SortedMap<NodeId, String> peers, String client, FileRoom room, GroupSettings otherGroups, String kafka) {
         return new NodeSettings(
                 clusterId,
                 nodeId,
@@ -171,6 +178,7 @@ public record NodeSettings(
                 scrub,
                 joins,
                 room,
-                otherGroups);
+                otherGroups,
+                kafka);
     }
 }

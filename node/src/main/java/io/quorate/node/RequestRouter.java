@@ -21,6 +21,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.api.Topology;
 import io.quorate.node.cluster.events.FlightRecorder;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Outcome;
@@ -64,6 +65,7 @@ final class RequestRouter implements NodeApi {
     private final LocalReplicas replicas;
     private final LeaderLocator locator;
     private final ClusterDescription description;
+    private final Optional<Topology> topology;
     private final FlightRecorder recorder;
     private final ClusterClock time;
     private final ObservedRequests requests;
@@ -89,6 +91,7 @@ final class RequestRouter implements NodeApi {
         this.replicas = replicas;
         this.locator = locator;
         this.description = description;
+        this.topology = Optional.of(description.topology());
         this.recorder = recorder;
         this.time = time;
         this.requests = requests;
@@ -270,6 +273,16 @@ final class RequestRouter implements NodeApi {
     @Override
     public ClusterView viewOf(String topic) {
         return loop.call(() -> description.viewOf(topic));
+    }
+
+    @Override
+    public List<ClusterView.TopicView> topics() {
+        return loop.call(description::topics);
+    }
+
+    @Override
+    public Optional<Topology> topology() {
+        return !loop.halted() && metadata.isRecovered() ? topology : Optional.empty();
     }
 
     @Override

@@ -20,6 +20,7 @@ import io.quorate.node.cluster.admission.PeerGuard;
 import io.quorate.node.cluster.admission.PeerRecords;
 import io.quorate.node.cluster.admission.Recognition;
 import io.quorate.node.cluster.admission.SecondCluster;
+import io.quorate.node.cluster.metadata.Change;
 import io.quorate.node.cluster.metadata.Gossip;
 import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.Peers;
@@ -113,7 +114,12 @@ final class StartedNode implements Transport.Receiver {
         stamps = new OwnStamps(
                 loop, seams.readExecutor(), directory.stamps(), seams.prng().split()::nextLong);
         peers = new Peers(loop.clock(), self, this::trusts);
-        peers.onStatus(self, settings.clientAddress(), directory.incarnation(), settings.ownPeerAddress());
+        peers.onStatus(new Change.RegisterNode(
+                self,
+                settings.clientAddress(),
+                directory.incarnation(),
+                settings.ownPeerAddress(),
+                settings.kafkaAddress()));
         peers.onFeatureLevel(self, Feature.HIGHEST_LEVEL);
 
         contacts = new Contacts(

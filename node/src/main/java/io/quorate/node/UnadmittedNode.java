@@ -152,7 +152,8 @@ final class UnadmittedNode implements NodeApi {
                         peers.lastContactMillis(node),
                         ClusterView.Standing.ACTIVE,
                         peers.featureLevel(node),
-                        node.equals(settings.nodeId()) ? why.get() : "")));
+                        node.equals(settings.nodeId()) ? why.get() : "",
+                        node.equals(settings.nodeId()) ? settings.kafkaAddress() : "")));
         ClusterView.GroupView metadata = new ClusterView.GroupView(
                 0,
                 "",

@@ -22,6 +22,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -58,6 +59,7 @@ public record ClusterSnapshot(
 
     /**
      * @param clientAddress     empty if unknown
+     * @param kafkaAddress      empty if unknown, or if the node has no such port
      * @param lastContactMillis time since any answering node heard from it; empty: never
      * @param leads             number of partitions that it leads
      * @param disk              as reported by the node itself; empty if it did not answer
@@ -73,6 +75,7 @@ public record ClusterSnapshot(
             int id,
             String clientAddress,
             String peerAddress,
+            String kafkaAddress,
             State state,
             OptionalLong lastContactMillis,
             int leads,
@@ -277,8 +280,9 @@ public record ClusterSnapshot(
                         .count();
                 nodes.add(new NodeView(
                         id,
-                        clientAddress(id),
+                        address(id, Node::getClientAddress),
                         node.getPeerAddress(),
+                        address(id, Node::getKafkaAddress),
                         stateOf(id),
                         lastContact(id),
                         leads,
@@ -325,12 +329,12 @@ public record ClusterSnapshot(
             };
         }
 
-        private String clientAddress(int id) {
+        private String address(int id, Function<Node, String> port) {
             return answers.stream()
                     .flatMap(answer -> answer.getNodesList().stream())
-                    .filter(node ->
-                            node.getNodeId() == id && !node.getClientAddress().isEmpty())
-                    .map(Node::getClientAddress)
+                    .filter(node -> node.getNodeId() == id)
+                    .map(port)
+                    .filter(address -> !address.isEmpty())
                     .findFirst()
                     .orElse("");
         }

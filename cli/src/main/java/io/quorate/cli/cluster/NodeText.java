@@ -21,7 +21,7 @@ public final class NodeText {
     }
 
     public static Map<String, Object> json(NodeView node) {
-        return Json.object(
+        Map<String, Object> object = Json.object(
                 "nodeId", node.id(),
                 "clientAddress", node.clientAddress(),
                 "peerAddress", node.peerAddress(),
@@ -29,6 +29,10 @@ public final class NodeText {
                 "standing", node.standing().isEmpty() ? "active" : node.standing(),
                 "version", node.version().isEmpty() ? null : node.version(),
                 "commit", node.version().isEmpty() ? null : node.commit());
+        if (!node.kafkaAddress().isEmpty()) {
+            object.put("kafkaAddress", node.kafkaAddress());
+        }
+        return object;
     }
 
     private static String name(ClusterSnapshot.State state) {

@@ -80,10 +80,17 @@ final class StatusVerb extends ClientVerb {
     }
 
     private static Table nodeTable(ClusterSnapshot cluster) {
-        Table table = new Table("NODE", "CLIENT", "PEER", "STATE", ">LEADS", ">LAST CONTACT", "DISK", "SCRUB");
+        List<String> heads =
+                new ArrayList<>(List.of("NODE", "CLIENT", "PEER", "STATE", ">LEADS", ">LAST CONTACT", "DISK", "SCRUB"));
+        boolean kafka =
+                cluster.nodes().stream().anyMatch(node -> !node.kafkaAddress().isEmpty());
+        if (kafka) {
+            heads.add("KAFKA");
+        }
+        Table table = new Table(heads.toArray(String[]::new));
         for (NodeView node : cluster.nodes()) {
             OptionalLong contact = node.lastContactMillis();
-            table.row(
+            List<Object> cells = new ArrayList<>(List.of(
                     node.id(),
                     NodeText.orUnknown(node.clientAddress()),
                     node.peerAddress(),
@@ -91,7 +98,11 @@ final class StatusVerb extends ClientVerb {
                     node.leads(),
                     contact.isPresent() ? contact.getAsLong() + " ms ago" : "never",
                     node.disk().map(StatusVerb::describe).orElse("?"),
-                    node.scrub().map(ScrubText::describe).orElse("?"));
+                    node.scrub().map(ScrubText::describe).orElse("?")));
+            if (kafka) {
+                cells.add(node.kafkaAddress().isEmpty() ? "off" : node.kafkaAddress());
+            }
+            table.row(cells.toArray());
         }
         return table;
     }

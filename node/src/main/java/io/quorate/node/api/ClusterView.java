@@ -145,6 +145,7 @@ public record ClusterView(
      * @param lastContactMillis the time since the reporting node last heard it; 0 for itself, empty if never
      * @param featureLevel the highest feature level that its release knows; empty if unknown
      * @param trouble a problem of the running node and its cure; empty if there is none or {@code standing} explains it
+     * @param kafkaAddress empty if the node has no port for Kafka's clients, or has not reported it
      */
     public record NodeView(
             int nodeId,
@@ -154,12 +155,22 @@ public record ClusterView(
             OptionalLong lastContactMillis,
             Standing standing,
             OptionalInt featureLevel,
-            String trouble) {
+            String trouble,
+            String kafkaAddress) {
 
         /** Creates the view of an active node without problems. */
         public NodeView(
                 int nodeId, String clientAddress, String peerAddress, boolean up, OptionalLong lastContactMillis) {
-            this(nodeId, clientAddress, peerAddress, up, lastContactMillis, Standing.ACTIVE, OptionalInt.empty(), "");
+            this(
+                    nodeId,
+                    clientAddress,
+                    peerAddress,
+                    up,
+                    lastContactMillis,
+                    Standing.ACTIVE,
+                    OptionalInt.empty(),
+                    "",
+                    "");
         }
     }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.api;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -121,6 +122,16 @@ public interface NodeApi {
     /** Like {@link #view()}, but may leave out the local groups and all other topics. */
     default ClusterView viewOf(String topic) {
         return view();
+    }
+
+    /** Returns the topics of {@link #view()}, and spares the work for the rest. */
+    default List<ClusterView.TopicView> topics() {
+        return view().topics();
+    }
+
+    /** Empty while this node has not heard of the cluster's topics, or takes no part. Ask for each request. */
+    default Optional<Topology> topology() {
+        return Optional.empty();
     }
 
     /** Answers with events from this node's flight recorder. */

@@ -9,6 +9,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.Topology;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.door.access.Action;
 import io.quorate.node.door.access.Actions;
@@ -25,6 +26,7 @@ import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.Streams;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.seam.EventLoop;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -153,6 +155,11 @@ public final class Door {
 
     public UnreadBudget unread() {
         return unread;
+    }
+
+    /** Empty while this node has not heard of the cluster's topics, or takes no part. Ask for each request. */
+    public Optional<Topology> topology() {
+        return callers == null ? Optional.empty() : node.get().topology();
     }
 
     /** The newest version of record batches that this node takes now. */

@@ -56,6 +56,12 @@ public enum Feature {
     /** The registry remembers the latest changes of nodes and placements that operators have asked for. */
     REPEATABLE_CLUSTER_CHANGES(2),
 
+    /** The registry stores the address at which Kafka's clients reach a node. */
+    KAFKA_ADDRESSES(2),
+
+    /** A topic's name may have more than 200 characters. */
+    LONG_TOPIC_NAMES(2),
+
     /** The number of a topic's replicas can change. */
     REPLICA_COUNT(2);
 

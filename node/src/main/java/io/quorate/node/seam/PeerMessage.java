@@ -46,6 +46,7 @@ public sealed interface PeerMessage {
      * @param featureLevel the highest feature level that the sender's release knows
      * @param clock the sender's wall clock; empty if not reported
      * @param lineage the stamps and origin of the sender's data directory
+     * @param kafkaAddress where Kafka's clients reach the sender, host:port; empty if it has no such port
      */
     record Status(
             String clientAddress,
@@ -58,7 +59,8 @@ public sealed interface PeerMessage {
             String peerAddress,
             int featureLevel,
             Optional<ClockReading> clock,
-            Lineage lineage)
+            Lineage lineage,
+            String kafkaAddress)
             implements PeerMessage {
         public Status {
             leads = List.copyOf(leads);
@@ -87,7 +89,8 @@ public sealed interface PeerMessage {
                     peerAddress,
                     featureLevel,
                     clock,
-                    Lineage.NONE);
+                    Lineage.NONE,
+                    "");
         }
 
         /** Creates the status of a release that reports no feature level and no clock. */
@@ -132,7 +135,8 @@ public sealed interface PeerMessage {
                     peerAddress,
                     featureLevel,
                     clock,
-                    lineage);
+                    lineage,
+                    kafkaAddress);
         }
     }
 

@@ -132,6 +132,11 @@ final class VirtualCluster {
         node(number).configure(settings(new NodeId(number), all, joins));
     }
 
+    /** Gives a founder a Kafka address, or none if it is empty, from its next start on. */
+    void advertiseKafka(int number, String address) {
+        node(number).configure(settings(new NodeId(number), addresses, false).withKafkaAddress(address));
+    }
+
     /** Adds and starts a node, and waits until it is ready. */
     void join(int number) {
         change(new ClusterChange.AddNode(number, "peer-" + number + ":75")).value();

@@ -44,8 +44,15 @@ public sealed interface Change {
      *
      * @param incarnation the node's disk id
      * @param peerAddress where peers reach the node; empty means the configured address
+     * @param kafkaAddress where Kafka's clients reach the node; empty if it has no such port
      */
-    record RegisterNode(NodeId node, String clientAddress, long incarnation, String peerAddress) implements Change {
+    record RegisterNode(NodeId node, String clientAddress, long incarnation, String peerAddress, String kafkaAddress)
+            implements Change {
+        /** Creates the change for a node without a Kafka port. */
+        public RegisterNode(NodeId node, String clientAddress, long incarnation, String peerAddress) {
+            this(node, clientAddress, incarnation, peerAddress, "");
+        }
+
         @Override
         public Kind kind() {
             return Kind.REGISTER_NODE;

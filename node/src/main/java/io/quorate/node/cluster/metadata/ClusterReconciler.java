@@ -6,6 +6,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.cluster.metadata.NodeRecord.State;
 import io.quorate.node.cluster.metadata.TopicState.PartitionState;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.Membership;
@@ -105,20 +106,24 @@ final class ClusterReconciler {
     /** Records the addresses from the statuses of the nodes, if they have changed. */
     private void register() {
         for (NodeId node : nodesOfMembers()) {
-            Optional<Change.RegisterNode> reported = peers.toldOfItself(node);
+            Optional<Change.RegisterNode> reported = peers.toldOfItself(node).map(this::storable);
             NodeRecord known = registry.nodes().get(node);
             boolean news = reported.isPresent()
                     && (known == null
                             || known.incarnation() == reported.get().incarnation()
                                     && known.isMember()
-                                    && !(known.clientAddress()
-                                                    .equals(reported.get().clientAddress())
-                                            && known.peerAddress()
-                                                    .equals(reported.get().peerAddress())));
+                                    && !known.equals(known.withAddressesOf(reported.get())));
             if (news) {
                 propose(reported.get());
             }
         }
+    }
+
+    /** An older release would drop the Kafka address, and its registry would differ from the others. */
+    private Change.RegisterNode storable(Change.RegisterNode told) {
+        return registry.features().isOn(Feature.KAFKA_ADDRESSES)
+                ? told
+                : new Change.RegisterNode(told.node(), told.clientAddress(), told.incarnation(), told.peerAddress());
     }
 
     Collection<NodeId> nodesOfMembers() {

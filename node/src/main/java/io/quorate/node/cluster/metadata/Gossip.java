@@ -38,6 +38,7 @@ public final class Gossip {
      *
      * @param clientAddress where clients reach the node, host:port
      * @param peerAddress where peers reach the node, host:port
+     * @param kafkaAddress where Kafka's clients reach the node, host:port; empty if it has no such port
      * @param incarnation the node's disk id
      * @param admission the node's admission number; empty if it is not admitted
      * @param lineage the stamps and origin of its data directory
@@ -45,6 +46,7 @@ public final class Gossip {
     public record Self(
             String clientAddress,
             String peerAddress,
+            String kafkaAddress,
             long incarnation,
             OptionalInt admission,
             PeerMessage.Lineage lineage) {
@@ -62,7 +64,8 @@ public final class Gossip {
                     peerAddress,
                     Feature.HIGHEST_LEVEL,
                     Optional.empty(),
-                    lineage);
+                    lineage,
+                    kafkaAddress);
         }
     }
 
@@ -215,6 +218,7 @@ public final class Gossip {
                 myself.peerAddress(),
                 Feature.HIGHEST_LEVEL,
                 Optional.of(clock.get()),
-                myself.lineage());
+                myself.lineage(),
+                myself.kafkaAddress());
     }
 }

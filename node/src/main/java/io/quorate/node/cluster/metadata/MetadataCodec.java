@@ -51,7 +51,8 @@ public final class MetadataCodec {
                         .setNodeId(node.node().value())
                         .setClientAddress(node.clientAddress())
                         .setIncarnation(node.incarnation())
-                        .setPeerAddress(node.peerAddress()));
+                        .setPeerAddress(node.peerAddress())
+                        .setKafkaAddress(node.kafkaAddress()));
             }
             case ADD_NODE -> {
                 Change.AddNode add = (Change.AddNode) change;
@@ -150,7 +151,8 @@ public final class MetadataCodec {
                         new NodeId(command.getRegisterNode().getNodeId()),
                         command.getRegisterNode().getClientAddress(),
                         command.getRegisterNode().getIncarnation(),
-                        command.getRegisterNode().getPeerAddress());
+                        command.getRegisterNode().getPeerAddress(),
+                        command.getRegisterNode().getKafkaAddress());
             case ADD_NODE ->
                 new Change.AddNode(
                         new NodeId(command.getAddNode().getNodeId()),

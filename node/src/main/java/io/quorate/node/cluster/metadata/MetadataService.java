@@ -31,6 +31,7 @@ import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -126,6 +127,11 @@ public final class MetadataService implements ReplicaListener {
 
     public Replica replica() {
         return replica;
+    }
+
+    /** Returns the nodes that belong to the cluster, by id. */
+    public Collection<NodeId> members() {
+        return reconciler.nodesOfMembers();
     }
 
     public ClusterView.GroupView view() {

@@ -14,11 +14,18 @@ import io.quorate.raft.log.NodeId;
  *
  * @param clientAddress where clients reach the node, host:port; empty if the node has not reported it
  * @param peerAddress where peers reach the node, host:port; empty if only the configuration has it
+ * @param kafkaAddress where Kafka's clients reach the node, host:port; empty if it has no such port
  * @param incarnation the node's disk id; 0 if the node has never connected
  * @param admission the admission number: 0 for a founder's first disk, and one more for each disk admitted later
  */
 public record NodeRecord(
-        NodeId node, String clientAddress, String peerAddress, long incarnation, int admission, State state) {
+        NodeId node,
+        String clientAddress,
+        String peerAddress,
+        String kafkaAddress,
+        long incarnation,
+        int admission,
+        State state) {
     public enum State {
         /** The node may join, but has not done so yet. */
         ADDED,
@@ -34,6 +41,11 @@ public record NodeRecord(
     }
 
     NodeRecord with(State other) {
-        return new NodeRecord(node, clientAddress, peerAddress, incarnation, admission, other);
+        return new NodeRecord(node, clientAddress, peerAddress, kafkaAddress, incarnation, admission, other);
+    }
+
+    NodeRecord withAddressesOf(Change.RegisterNode told) {
+        return new NodeRecord(
+                node, told.clientAddress(), told.peerAddress(), told.kafkaAddress(), incarnation, admission, state);
     }
 }

@@ -44,7 +44,13 @@ final class NodeTable {
         Optional<NodeRecord> known = find(told.node());
         if (known.isEmpty()) {
             return put(new NodeRecord(
-                    told.node(), told.clientAddress(), told.peerAddress(), told.incarnation(), 0, State.ACTIVE));
+                    told.node(),
+                    told.clientAddress(),
+                    told.peerAddress(),
+                    told.kafkaAddress(),
+                    told.incarnation(),
+                    0,
+                    State.ACTIVE));
         }
         NodeRecord record = known.get();
         if (record.incarnation() != told.incarnation() || !record.isMember()) {
@@ -53,13 +59,7 @@ final class NodeTable {
                             "node " + told.node().value() + " is registered with another disk, or not as a member")
                     .with("node", told.node().value()));
         }
-        return put(new NodeRecord(
-                record.node(),
-                told.clientAddress(),
-                told.peerAddress(),
-                record.incarnation(),
-                record.admission(),
-                record.state()));
+        return put(record.withAddressesOf(told));
     }
 
     Outcome add(Change.AddNode add) {
@@ -84,7 +84,7 @@ final class NodeTable {
                             + "; remove one first"));
         }
         int admission = known.map(NodeRecord::admission).orElse(0);
-        return put(new NodeRecord(add.node(), "", add.peerAddress(), 0, admission, State.ADDED));
+        return put(new NodeRecord(add.node(), "", add.peerAddress(), "", 0, admission, State.ADDED));
     }
 
     /** Makes this disk id the node's only valid one. */
@@ -109,6 +109,7 @@ final class NodeTable {
                 admit.node(),
                 known.map(NodeRecord::clientAddress).orElse(""),
                 known.map(NodeRecord::peerAddress).orElse(""),
+                known.map(NodeRecord::kafkaAddress).orElse(""),
                 admit.incarnation(),
                 admission,
                 state));

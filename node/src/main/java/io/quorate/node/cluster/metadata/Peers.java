@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.metadata;
 
 import io.quorate.node.seam.Clock;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -88,11 +89,16 @@ public final class Peers {
         return isRecent ? Optional.of(peer.secondAddress) : Optional.empty();
     }
 
+    /** Records the addresses and the disk id in a peer's status. Returns true if they have changed. */
+    public boolean onStatus(NodeId node, PeerMessage.Status status) {
+        return onStatus(new Change.RegisterNode(
+                node, status.clientAddress(), status.incarnation(), status.peerAddress(), status.kafkaAddress()));
+    }
+
     /** Records a node's addresses and disk id. Returns true if they have changed. */
-    public boolean onStatus(NodeId node, String clientAddress, long incarnation, String peerAddress) {
-        Optional<Change.RegisterNode> told =
-                Optional.of(new Change.RegisterNode(node, clientAddress, incarnation, peerAddress));
-        Peer peer = peer(node);
+    public boolean onStatus(Change.RegisterNode reported) {
+        Optional<Change.RegisterNode> told = Optional.of(reported);
+        Peer peer = peer(reported.node());
         boolean news = !peer.toldOfItself.equals(told);
         peer.toldOfItself = told;
         return news;

@@ -82,6 +82,7 @@ final class RegistryCodec {
                     .setClientAddress(node.clientAddress())
                     .setIncarnation(node.incarnation())
                     .setPeerAddress(node.peerAddress())
+                    .setKafkaAddress(node.kafkaAddress())
                     .setAdmission(node.admission())
                     .setState(encode(node.state())));
         }
@@ -138,6 +139,7 @@ final class RegistryCodec {
                     new NodeId(node.getNodeId()),
                     node.getClientAddress(),
                     node.getPeerAddress(),
+                    node.getKafkaAddress(),
                     node.getIncarnation(),
                     node.getAdmission(),
                     state.getVersion() == VERSION_WITHOUT_MEMBERS ? NodeRecord.State.ACTIVE : decode(node.getState())));

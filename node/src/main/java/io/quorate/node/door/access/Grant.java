@@ -63,7 +63,7 @@ public final class Grant {
     }
 
     public List<TopicView> topics() {
-        return show(node().view().topics(), VisibleParts::ofTopics);
+        return show(node().topics(), VisibleParts::ofTopics);
     }
 
     public Result<GroupApi> groups() {

@@ -26,7 +26,7 @@ final class VisibleParts {
                 all.nodeId(),
                 all.nodes().stream()
                         .map(node -> new VisibleCluster.Address(
-                                node.nodeId(), node.clientAddress(), node.up(), node.standing()))
+                                node.nodeId(), node.clientAddress(), node.kafkaAddress(), node.up(), node.standing()))
                         .toList(),
                 ofTopics(all.topics(), viewer),
                 ofTopics(all.internalTopics(), viewer),

@@ -194,6 +194,7 @@ public final class PeerCodec {
                 .setDiskFull(status.diskFull())
                 .setDiskStalled(status.diskStalled())
                 .setPeerAddress(status.peerAddress())
+                .setKafkaAddress(status.kafkaAddress())
                 .setFeatureLevel(status.featureLevel());
         if (!status.lineage().equals(PeerMessage.Lineage.NONE)) {
             frame.setLineage(LineageCodec.encode(status.lineage()));
@@ -248,7 +249,8 @@ public final class PeerCodec {
                 frame.getPeerAddress(),
                 level("feature_level", frame.getFeatureLevel()),
                 frame.hasClock() ? decode(frame.getClock()) : Optional.empty(),
-                frame.hasLineage() ? LineageCodec.decode(frame.getLineage()) : PeerMessage.Lineage.NONE);
+                frame.hasLineage() ? LineageCodec.decode(frame.getLineage()) : PeerMessage.Lineage.NONE,
+                frame.getKafkaAddress());
     }
 
     private static int level(String field, int value) throws MalformedMessageException {

@@ -64,6 +64,7 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
         outline.nodes().forEach(node -> response.addNodesBuilder()
                 .setNodeId(node.nodeId())
                 .setClientAddress(node.clientAddress())
+                .setKafkaAddress(node.kafkaAddress())
                 .setState(node.up() ? NodeState.NODE_STATE_UP : NodeState.NODE_STATE_DOWN)
                 .setStanding(ViewCodec.toProto(node.standing())));
         return response.build();

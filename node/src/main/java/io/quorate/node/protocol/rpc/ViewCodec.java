@@ -111,6 +111,7 @@ final class ViewCodec {
         Node.Builder node = Node.newBuilder()
                 .setNodeId(view.nodeId())
                 .setClientAddress(view.clientAddress())
+                .setKafkaAddress(view.kafkaAddress())
                 .setPeerAddress(view.peerAddress())
                 .setState(view.up() ? NodeState.NODE_STATE_UP : NodeState.NODE_STATE_DOWN)
                 .setStanding(toProto(view.standing()))

@@ -107,7 +107,8 @@ class PeerGuardTest {
                         "",
                         0,
                         Optional.empty(),
-                        new PeerMessage.Lineage(Optional.of(now), List.of(earlier), PeerMessage.Origin.ORIGINAL)));
+                        new PeerMessage.Lineage(Optional.of(now), List.of(earlier), PeerMessage.Origin.ORIGINAL),
+                        ""));
     }
 
     private static Stamp stamp(int start, int renewal) {
@@ -379,7 +380,8 @@ class PeerGuardTest {
                         "",
                         0,
                         Optional.empty(),
-                        new PeerMessage.Lineage(Optional.empty(), List.of(), PeerMessage.Origin.COPY)));
+                        new PeerMessage.Lineage(Optional.empty(), List.of(), PeerMessage.Origin.COPY),
+                        ""));
         diskWrites();
 
         assertEquals(

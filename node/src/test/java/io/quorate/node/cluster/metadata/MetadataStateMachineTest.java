@@ -61,7 +61,7 @@ class MetadataStateMachineTest {
 
     static List<Change> changes() {
         return List.of(
-                new Change.RegisterNode(new NodeId(3), "host:7402", -5, "host:7502"),
+                new Change.RegisterNode(new NodeId(3), "host:7402", -5, "host:7502", "host:9092"),
                 new Change.AddNode(new NodeId(4), "host:7503"),
                 once("k", new Change.AddNode(new NodeId(4), "host:7503")),
                 new Change.Access(new AccessChange.DeleteUser("ada")),
@@ -260,7 +260,7 @@ class MetadataStateMachineTest {
     @Test
     @DisplayName("has the same state after restoring a snapshot as after applying the log")
     void snapshot() {
-        apply(new Change.RegisterNode(new NodeId(3), "host:7402", -5, "host:7502"));
+        apply(new Change.RegisterNode(new NodeId(3), "host:7402", -5, "host:7502", "host:9092"));
         apply(new Change.AddNode(new NodeId(9), "host:7509"));
         apply(new Change.CreateTopic("gone", 3, TopicSettings.DEFAULT, placements(2)));
         apply(new Change.CreateTopic(

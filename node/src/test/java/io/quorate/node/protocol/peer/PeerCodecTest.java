@@ -114,7 +114,9 @@ class PeerCodecTest {
                 OptionalInt.of(2),
                 "host:7500",
                 7,
-                Optional.of(new ClockReading(1_800_000_000_000L, 1_700_000_000_000L)));
+                Optional.of(new ClockReading(1_800_000_000_000L, 1_700_000_000_000L)),
+                PeerMessage.Lineage.NONE,
+                "host:9092");
 
         assertEquals(
                 status,
@@ -150,7 +152,8 @@ class PeerCodecTest {
                 "",
                 1,
                 Optional.empty(),
-                new PeerMessage.Lineage(Optional.of(stamp), List.of(new Stamp(2, 9, 0)), PeerMessage.Origin.COPY));
+                new PeerMessage.Lineage(Optional.of(stamp), List.of(new Stamp(2, 9, 0)), PeerMessage.Origin.COPY),
+                "");
         PeerMessage.Standing standing = new PeerMessage.Standing(
                 1,
                 PeerMessage.Standing.Verdict.LOST,

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node;
+
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.Topology;
+import io.quorate.node.cluster.metadata.MetadataService;
+import io.quorate.node.cluster.metadata.Peers;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.raft.log.NodeId;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Answers look-ups from the registry and from the reports of the peers. Event loop only. */
+record RegistryTopology(MetadataService metadata, Peers peers, ClusterDescription description) implements Topology {
+    @Override
+    public List<Member> members() {
+        return metadata.members().stream()
+                .map(node -> new Member(node.value(), kafkaAddress(node.value()), peers.takesPart(node)))
+                .toList();
+    }
+
+    @Override
+    public String kafkaAddress(int nodeId) {
+        return nodeId < 1 ? "" : ClusterDescription.kafkaAddress(metadata.registry(), peers, new NodeId(nodeId));
+    }
+
+    @Override
+    public long groupIdOf(String topic, int partition) {
+        Optional<TopicState> found = metadata.registry().topic(topic);
+        return found.isPresent()
+                        && partition >= 0
+                        && partition < found.get().partitions().size()
+                ? found.get().partitions().get(partition).groupId()
+                : 0;
+    }
+
+    @Override
+    public Optional<TopicPartition> partitionOf(long groupId) {
+        return metadata.registry()
+                .nameOf(groupId)
+                .map(name -> new TopicPartition(name.topic(), name.partition(), groupId));
+    }
+
+    @Override
+    public Leader leaderOf(long groupId) {
+        return description.leaderOf(groupId);
+    }
+
+    @Override
+    public void whenCurrent(long limitMillis, Consumer<Boolean> then) {
+        metadata.whenCurrent(limitMillis, then);
+    }
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.api;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Looks up nodes, topics and leaders in this node's copy of the registry. Each look-up costs only what it returns. It
+ * checks no rights, so a protocol must not pass on a name or an id before the door has allowed it. Event loop only.
+ */
+public interface Topology {
+    /**
+     * @param nodeId 0 if no leader is known, or this node has no contact with it
+     * @param generation the highest one that this node has heard of
+     */
+    record Leader(int nodeId, long generation) {
+        public static final Leader UNKNOWN = new Leader(0, 0);
+    }
+
+    /** @param kafkaAddress host:port; empty if the node has no port for Kafka's clients */
+    record Member(int nodeId, String kafkaAddress, boolean inContact) {}
+
+    /** Returns the members of the cluster, by id. */
+    List<Member> members();
+
+    /** Returns where Kafka's clients reach a node, host:port; empty if the node has no such port. */
+    String kafkaAddress(int nodeId);
+
+    /** Returns the group id of a partition; 0 if there is no such partition. */
+    long groupIdOf(String topic, int partition);
+
+    /** Returns the partition that has this group id. */
+    Optional<TopicPartition> partitionOf(long groupId);
+
+    /** @param groupId that of a partition, or 0 for the registry */
+    Leader leaderOf(long groupId);
+
+    /**
+     * Waits until this node has every change that any node acknowledged before this call.
+     *
+     * @param then receives true, or false if the metadata leader did not confirm that in time
+     */
+    void whenCurrent(long limitMillis, Consumer<Boolean> then);
+}

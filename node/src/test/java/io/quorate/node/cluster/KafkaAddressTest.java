@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.seam.PeerMessage;
+import java.util.List;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("A node's Kafka address")
+class KafkaAddressTest {
+    private final VirtualCluster cluster = new VirtualCluster(3);
+
+    private void startWith(String... addresses) {
+        for (int node = 1; node <= addresses.length; node++) {
+            cluster.advertiseKafka(node, addresses[node - 1]);
+            cluster.node(node).start();
+        }
+        cluster.awaitReady();
+        cluster.run(3_000);
+    }
+
+    /** The two nodes then know the third one only from the registry. */
+    private void restartWithoutNode3() {
+        cluster.all().forEach(VirtualNode::kill);
+        cluster.node(1).start();
+        cluster.node(2).start();
+        cluster.awaitReady();
+        cluster.run(3_000);
+    }
+
+    private static PeerMessage atLevel1(PeerMessage.Status status) {
+        return new PeerMessage.Status(
+                status.clientAddress(),
+                status.incarnation(),
+                status.leads(),
+                status.complete(),
+                status.diskFull(),
+                status.diskStalled(),
+                status.admission(),
+                status.peerAddress(),
+                1,
+                status.clock(),
+                status.lineage(),
+                status.kafkaAddress());
+    }
+
+    private List<String> knownToNode1() {
+        return cluster.node(1).api().view().nodes().stream()
+                .map(ClusterView.NodeView::kafkaAddress)
+                .toList();
+    }
+
+    @Test
+    @DisplayName("is stored, so that the others know it while the node is down")
+    void stored() {
+        startWith("a:1", "b:2", "c:3");
+
+        restartWithoutNode3();
+
+        assertEquals(List.of("a:1", "b:2", "c:3"), knownToNode1());
+        assertEquals(List.of(), cluster.node(1).api().view().warnings());
+    }
+
+    @Test
+    @DisplayName("is known but not stored while a node runs an older release")
+    void olderRelease() {
+        cluster.network()
+                .speak((from, to, message) ->
+                        message instanceof PeerMessage.Status status ? atLevel1(status) : message);
+        startWith("a:1", "", "c:3");
+        assertEquals(List.of("a:1", "", "c:3"), knownToNode1());
+
+        restartWithoutNode3();
+
+        assertEquals(List.of("a:1", "", ""), knownToNode1());
+    }
+
+    @Test
+    @DisplayName("is forgotten when the node closes the port, and the others warn")
+    void closed() {
+        startWith("a:1", "b:2", "c:3");
+
+        cluster.node(3).kill();
+        cluster.advertiseKafka(3, "");
+        cluster.node(3).start();
+        cluster.run(3_000);
+
+        assertEquals(
+                List.of("Kafka's clients cannot use the partitions and groups that are led by node 3, where the Kafka"
+                        + " port is closed; set kafka.listen on every node"),
+                cluster.node(1).api().view().warnings());
+        restartWithoutNode3();
+        assertEquals(List.of("a:1", "b:2", ""), knownToNode1());
+    }
+}
