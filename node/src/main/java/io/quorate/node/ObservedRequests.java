@@ -8,6 +8,7 @@ import io.quorate.node.api.NodeEvent;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.Clock;
 import io.quorate.raft.log.LogEntry;
@@ -63,6 +64,16 @@ final class ObservedRequests {
         }
 
         @Override
+        public long lowWatermark() {
+            return target.lowWatermark();
+        }
+
+        @Override
+        public TopicSettings settings() {
+            return target.settings();
+        }
+
+        @Override
         public boolean isLed() {
             return target.isLed();
         }
@@ -95,6 +106,11 @@ final class ObservedRequests {
             this.sizeBytes = sizeBytes;
             this.begunNanos = begunNanos;
             this.listener = listener;
+        }
+
+        @Override
+        public void onProposed(long appendTimeMillis) {
+            listener.onProposed(appendTimeMillis);
         }
 
         @Override

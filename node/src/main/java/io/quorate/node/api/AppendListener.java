@@ -1,8 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.api;
 
-/** Receives the outcome of one batch. Called once, on the event loop. */
+/** Receives the outcome of one batch, once and on the event loop. */
 public interface AppendListener {
+    /**
+     * The batch is in the leader's log, and its outcome follows. From now on only a lost leadership can refuse it. A
+     * duplicate gets no such call.
+     *
+     * @param appendTimeMillis the time that is stored with the batch, in ms since 1970
+     */
+    default void onProposed(long appendTimeMillis) {}
+
     /**
      * The batch is committed, so it is durable on a majority.
      *

@@ -12,6 +12,12 @@ public interface AppendTarget {
     /** Returns a lower bound for the offsets of batches that are appended through this target. */
     long nextOffset();
 
+    /** The first offset that is kept now. */
+    long lowWatermark();
+
+    /** The settings of the topic, as they are in effect now. */
+    TopicSettings settings();
+
     /** Whether this node still leads in that generation. */
     boolean isLed();
 

@@ -112,9 +112,10 @@ class AppendAndReadTest {
     @Test
     @DisplayName("a producer that is not known may only start at sequence 0")
     void unknownProducer() {
-        assertEquals(
-                Reason.UNKNOWN_PRODUCER,
-                cluster.append(orders, batch(5, 0, 1, "a")).refusal.reason());
+        Refusal refusal = cluster.append(orders, batch(5, 0, 1, "a")).refusal;
+
+        assertEquals(Reason.UNKNOWN_PRODUCER, refusal.reason());
+        assertEquals(Map.of("may_be_forgotten", "false"), refusal.metadata());
     }
 
     @Test

@@ -75,6 +75,7 @@ class ForgottenProducerTest {
         for (int starts = 0; starts < 2; starts++) {
             VirtualCluster.Append next = cluster.append(orders, batch(FIRST, 0, 1, "y"));
             assertEquals(Reason.UNKNOWN_PRODUCER, next.refusal.reason());
+            assertEquals("true", next.refusal.metadata().get("may_be_forgotten"));
             assertEquals(Reason.UNKNOWN_PRODUCER, retry(FIRST, began).refusal.reason());
             assertEquals(Reason.UNKNOWN_PRODUCER, retry(FIRST, 0).refusal.reason());
             assertTrue(retry(SECOND, began).duplicate);

@@ -36,6 +36,9 @@ public final class Actions {
     public static final Action MULTI_READ =
             anyUser("MultiRead").charged(Charge.READS).lasting();
 
+    /** A producer id is a random number, which takes nothing from the cluster. */
+    public static final Action INIT_PRODUCER_ID = anyUser("InitProducerId");
+
     public static final Action LIST_TOPICS = anyUser("ListTopics");
     public static final Action LIST_GROUPS = anyUser("ListGroups");
 

@@ -85,6 +85,11 @@ final class MeteredUser implements Tenant {
     }
 
     @Override
+    public long writePauseMillis() {
+        return Math.max(writes.pauseMillis(), requests.pauseMillis());
+    }
+
+    @Override
     public ReadMeter meterRead(Runnable resume) {
         return new MeteredRead(reads, resume);
     }

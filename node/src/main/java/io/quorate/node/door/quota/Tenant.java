@@ -23,6 +23,11 @@ public interface Tenant {
 
     default void onAnswered(int bytes) {}
 
+    /** How long the quota makes a stream of batches pause from now on; 0 if it does not. */
+    default long writePauseMillis() {
+        return 0;
+    }
+
     /** @param resume runs when the read may go on after a pause */
     default ReadMeter meterRead(Runnable resume) {
         return new ReadMeter() {};

@@ -65,7 +65,8 @@ final class TokenBucket {
         paused.remove(resume);
     }
 
-    private long pauseMillis() {
+    /** The time until a stream may go on; 0 if it may now. */
+    long pauseMillis() {
         return millisUntil(Math.max(1, perSecond() / 2));
     }
 

@@ -9,6 +9,7 @@ import io.quorate.node.api.Marks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.door.access.Caller;
 import io.quorate.node.door.access.Permit;
@@ -43,6 +44,9 @@ public final class AppendSession {
     /** The protocol's end of a session. It sends the remaining results before it reports the end. */
     public interface Outlet {
         void onOpened(Opened opened);
+
+        /** See {@link AppendListener#onProposed}. Do not append from here. */
+        default void onProposed(long appendTimeMillis) {}
 
         /** The result counts against the session's limit until {@link AppendSession#onResultsSent}. */
         void onCommitted(Committed batch);
@@ -230,6 +234,16 @@ public final class AppendSession {
         unsentResults = 0;
     }
 
+    /** The first offset that the partition keeps. Only after the session has opened. */
+    public long lowWatermark() {
+        return requireNonNull(target).lowWatermark();
+    }
+
+    /** The present settings of the topic. Only after the session has opened. */
+    public TopicSettings settings() {
+        return requireNonNull(target).settings();
+    }
+
     /** Passes on the marks of the partition, if this node still leads it. */
     public void withMarks(Consumer<Marks> then) {
         if (state == State.OPEN && requireNonNull(target).isLed()) {
@@ -328,6 +342,13 @@ public final class AppendSession {
             this.sizeBytes = batch.size();
             this.recordCount = header.isPresent() ? header.get().recordCount() : 0;
             this.idempotent = header.isPresent() && header.get().producerId() != 0;
+        }
+
+        @Override
+        public void onProposed(long appendTimeMillis) {
+            if (state != State.ENDED) {
+                outlet.onProposed(appendTimeMillis);
+            }
         }
 
         @Override

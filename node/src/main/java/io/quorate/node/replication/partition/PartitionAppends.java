@@ -6,6 +6,8 @@ import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Budget;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.DiskSpace;
@@ -42,6 +44,7 @@ final class PartitionAppends {
     private final AppendQueue queue;
     private final HeldAppends held = new HeldAppends();
 
+    private TopicSettings settings;
     private int maxBatchBytes;
 
     private boolean handingOver;
@@ -56,7 +59,7 @@ final class PartitionAppends {
             Budget budget,
             Features features,
             PartitionReplica partition,
-            int maxBatchBytes) {
+            TopicSettings settings) {
         this.loop = loop;
         this.time = time;
         this.space = space;
@@ -67,11 +70,12 @@ final class PartitionAppends {
         this.replica = partition.replica();
         this.machine = partition.machine();
         this.queue = new AppendQueue(machine.producers(), budget);
-        this.maxBatchBytes = maxBatchBytes;
+        configure(settings);
     }
 
-    void setMaxBatchBytes(int maxBatchBytes) {
-        this.maxBatchBytes = maxBatchBytes;
+    void configure(TopicSettings settings) {
+        this.settings = settings;
+        this.maxBatchBytes = Math.toIntExact(settings.get(TopicSetting.MAX_BATCH_BYTES));
     }
 
     /**
@@ -123,6 +127,16 @@ final class PartitionAppends {
         @Override
         public long nextOffset() {
             return nextOffset;
+        }
+
+        @Override
+        public long lowWatermark() {
+            return partition.lowWatermark();
+        }
+
+        @Override
+        public TopicSettings settings() {
+            return settings;
         }
 
         @Override
@@ -273,7 +287,8 @@ final class PartitionAppends {
         if (verdict instanceof ProducerVerdict.ProducerFenced fenced) {
             return PartitionRefusals.producerFenced(header, fenced.epoch());
         }
-        return PartitionRefusals.unknownProducer(name, header);
+        return PartitionRefusals.unknownProducer(
+                name, header, machine.producers().isFull());
     }
 
     private void propose(AppendQueue.Sender sender, Payload batch, BatchHeader header, AppendListener listener) {
@@ -282,10 +297,11 @@ final class PartitionAppends {
             queue.addRefusal(sender, listener, PartitionRefusals.version2NotEnabled());
             return;
         }
-        ProposeResult result =
-                replica.propose(new Proposal(EntryType.RECORDS, header.recordCount(), time.millis(), batch));
+        long nowMillis = time.millis();
+        ProposeResult result = replica.propose(new Proposal(EntryType.RECORDS, header.recordCount(), nowMillis, batch));
         if (result instanceof ProposeResult.Admitted admitted) {
             queue.addProposal(sender, listener, batch.size(), admitted.id(), admitted.baseOffset(), header);
+            listener.onProposed(nowMillis);
         } else if (result instanceof ProposeResult.Overloaded overloaded) {
             queue.addRefusal(
                     sender, listener, PartitionRefusals.partitionOverloaded(name, overloaded.uncommittedBytes()));

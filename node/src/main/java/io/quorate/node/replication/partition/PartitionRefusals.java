@@ -281,12 +281,13 @@ public final class PartitionRefusals {
                 .with("expected_sequence", expected);
     }
 
-    static Refusal unknownProducer(GroupName group, BatchHeader header) {
+    static Refusal unknownProducer(GroupName group, BatchHeader header, boolean mayBeForgotten) {
         return Refusal.of(
-                Reason.UNKNOWN_PRODUCER,
-                group.label() + " does not remember producer " + Long.toUnsignedString(header.producerId())
-                        + ", and sequence " + header.baseSequence()
-                        + " is not its first; start with a new producer id at sequence 0");
+                        Reason.UNKNOWN_PRODUCER,
+                        group.label() + " does not remember producer " + Long.toUnsignedString(header.producerId())
+                                + ", and sequence " + header.baseSequence()
+                                + " is not its first; start with a new producer id at sequence 0")
+                .with("may_be_forgotten", Boolean.toString(mayBeForgotten));
     }
 
     static Refusal producerFenced(BatchHeader header, int epoch) {

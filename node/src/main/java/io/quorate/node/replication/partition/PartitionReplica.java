@@ -12,7 +12,6 @@ import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
-import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.group.GroupLog;
@@ -81,13 +80,7 @@ public final class PartitionReplica implements ReplicaListener {
         this.space = context.disk().space();
         this.leaders = context.locator();
         this.appends = new PartitionAppends(
-                context.loop(),
-                context.time(),
-                space,
-                context.budget(),
-                context.features(),
-                this,
-                maxBatchBytes(settings));
+                context.loop(), context.time(), space, context.budget(), context.features(), this, settings);
         this.reads = new PartitionReads(
                 context.loop(),
                 context.readExecutor(),
@@ -112,12 +105,8 @@ public final class PartitionReplica implements ReplicaListener {
     }
 
     public void configure(TopicSettings settings) {
-        appends.setMaxBatchBytes(maxBatchBytes(settings));
+        appends.configure(settings);
         trimmer.setRetention(Retention.of(settings));
-    }
-
-    private static int maxBatchBytes(TopicSettings settings) {
-        return Math.toIntExact(settings.get(TopicSetting.MAX_BATCH_BYTES));
     }
 
     public Replica replica() {

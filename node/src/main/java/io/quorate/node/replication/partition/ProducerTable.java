@@ -174,6 +174,11 @@ public final class ProducerTable {
         return producers.size();
     }
 
+    /** Only a full table has forgotten producers. */
+    boolean isFull() {
+        return producers.size() == maxProducers;
+    }
+
     void clear() {
         producers.clear();
         latest = null;
@@ -229,7 +234,7 @@ public final class ProducerTable {
      * forgotten producer appended less recently than all producers in the table.
      */
     boolean mayHaveForgotten(long producerId, long sinceOffset) {
-        if (producerId == 0 || producers.containsKey(producerId) || producers.size() < maxProducers) {
+        if (producerId == 0 || producers.containsKey(producerId) || !isFull()) {
             return false;
         }
         Producer leastRecent = producers.values().iterator().next();

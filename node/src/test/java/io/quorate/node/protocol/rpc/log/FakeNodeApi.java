@@ -81,6 +81,16 @@ final class FakeNodeApi implements NodeApi {
             }
 
             @Override
+            public long lowWatermark() {
+                return MARKS.lowWatermark();
+            }
+
+            @Override
+            public TopicSettings settings() {
+                return TopicSettings.DEFAULT;
+            }
+
+            @Override
             public boolean isLed() {
                 return givesSigns;
             }
