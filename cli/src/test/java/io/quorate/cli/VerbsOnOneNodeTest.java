@@ -76,10 +76,28 @@ class VerbsOnOneNodeTest {
         assertTrue(mistyped.err().contains("did you mean \"retention.ms\"?"), mistyped.err());
         String listed = cli().run("topic", "describe", "set", "--settings").out();
         for (String line : List.of(
-                "max.batch.bytes\t2048\ttopic\n", "retention.bytes\t0\tdefault\n", "retention.ms\t60000\ttopic\n")) {
+                "max.batch.bytes\t2048\ttopic\t\n",
+                "retention.bytes\t0\tdefault\t\n",
+                "retention.ms\t60000\ttopic\t\n")) {
             assertTrue(listed.contains(line), listed);
         }
         assertTrue(cli().onTerminal().run("topic", "describe", "set").out().contains("retention.bytes"));
+    }
+
+    @Test
+    @DisplayName("say which settings have no effect, and that a compact topic keeps every record")
+    void settingsWithoutEffect() {
+        cli().run("topic", "create", "kept", "--set", "cleanup.policy=compact", "--set", "segment.ms=5");
+        Ran altered = cli().run("topic", "alter", "kept", "--retention", "1s");
+
+        assertTrue(altered.out().contains("kept for ever"), altered.out() + altered.err());
+        String listed = cli().run("topic", "describe", "kept", "--settings").out();
+        for (String line : List.of(
+                "cleanup.policy\tcompact\ttopic\tevery record is kept; nothing is compacted\n",
+                "retention.ms\t1000\ttopic\twithout effect while cleanup.policy is compact\n",
+                "segment.ms\t5\ttopic\twithout effect\n")) {
+            assertTrue(listed.contains(line), listed);
+        }
     }
 
     @Test

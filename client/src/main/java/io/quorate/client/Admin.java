@@ -136,8 +136,10 @@ public interface Admin {
      * @param retention      age after which records may be deleted; zero: no limit
      * @param retentionBytes how much of each partition's log is kept at least; 0: no limit
      * @param settings       the settings that the topic has set, by name; sizes are in bytes, times in milliseconds
-     * @param defaultSettings all other settings; empty in a list of topics. Both are empty if the node's release has no
-     *     settings by name
+     * @param defaultSettings all other settings that have an effect; empty in a list of topics. Both are empty if the
+     *     node's release has no settings by name
+     * @param settingNotes   by name, for people: why one of {@code settings} does not do what it suggests, such as
+     *     "without effect"; empty in a list of topics
      */
     record TopicInfo(
             String name,
@@ -147,7 +149,8 @@ public interface Admin {
             long retentionBytes,
             List<PartitionInfo> partitions,
             Map<String, String> settings,
-            Map<String, String> defaultSettings) {
+            Map<String, String> defaultSettings,
+            Map<String, String> settingNotes) {
         /** A topic without settings by name. */
         public TopicInfo(
                 String name,
@@ -156,7 +159,16 @@ public interface Admin {
                 Duration retention,
                 long retentionBytes,
                 List<PartitionInfo> partitions) {
-            this(name, replicationFactor, maxBatchBytes, retention, retentionBytes, partitions, Map.of(), Map.of());
+            this(
+                    name,
+                    replicationFactor,
+                    maxBatchBytes,
+                    retention,
+                    retentionBytes,
+                    partitions,
+                    Map.of(),
+                    Map.of(),
+                    Map.of());
         }
     }
 

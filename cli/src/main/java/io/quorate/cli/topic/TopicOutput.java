@@ -75,12 +75,23 @@ final class TopicOutput {
         if (allSettings(topic).isEmpty()) {
             terminal.error("the node's release has no settings by name; quorate topic list shows the limits");
         }
-        Table table = new Table("SETTING", ">VALUE", "SOURCE");
+        Table table = new Table("SETTING", ">VALUE", "SOURCE", "NOTE");
         allSettings(topic)
-                .forEach((name, value) ->
-                        table.row(name, value, topic.settings().containsKey(name) ? "topic" : "default"));
+                .forEach((name, value) -> table.row(
+                        name,
+                        value,
+                        topic.settings().containsKey(name) ? "topic" : "default",
+                        topic.settingNotes().getOrDefault(name, "")));
         format.print(
-                terminal, table, Json.object("settings", topic.settings(), "defaultSettings", topic.defaultSettings()));
+                terminal,
+                table,
+                Json.object(
+                        "settings",
+                        topic.settings(),
+                        "defaultSettings",
+                        topic.defaultSettings(),
+                        "settingNotes",
+                        topic.settingNotes()));
     }
 
     private static Map<String, String> allSettings(TopicInfo topic) {
@@ -110,7 +121,7 @@ final class TopicOutput {
     static String retention(TopicInfo topic) {
         boolean byAge = !topic.retention().isZero();
         boolean bySize = topic.retentionBytes() > 0;
-        if (!byAge && !bySize) {
+        if ((!byAge && !bySize) || "compact".equals(topic.settings().get("cleanup.policy"))) {
             return "kept for ever";
         }
         return "kept " + (byAge ? "for " + age(topic.retention()) : "")
@@ -159,7 +170,9 @@ final class TopicOutput {
                 "settings",
                 topic.settings(),
                 "defaultSettings",
-                topic.defaultSettings());
+                topic.defaultSettings(),
+                "settingNotes",
+                topic.settingNotes());
     }
 
     private OutputFormat format(Terminal terminal) {

@@ -1,16 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.api;
 
+import static io.quorate.node.api.SettingType.flag;
+import static io.quorate.node.api.SettingType.list;
+import static io.quorate.node.api.SettingType.millis;
+import static io.quorate.node.api.SettingType.number;
+import static io.quorate.node.api.SettingType.oneOf;
+import static io.quorate.node.api.SettingType.ratio;
+import static io.quorate.node.api.SettingType.size;
+import static io.quorate.node.api.SettingType.text;
+
 import io.quorate.node.feature.Feature;
-import io.quorate.node.text.ByteSize;
-import io.quorate.node.text.TimeSpan;
-import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.regex.Pattern;
 
 /**
  * The table of topic settings. A new setting needs a row here and its line in docs/reference/topic-settings.md.
@@ -20,9 +25,10 @@ import java.util.regex.Pattern;
  * @param right what a caller needs on the topic to change the setting, besides {@link Right#ALTER}
  * @param feature what all nodes must know before a topic may have the setting
  */
-public record TopicSetting<T>(String name, Type<T> type, T orElse, Right right, Feature feature, String description) {
+public record TopicSetting<T>(
+        String name, SettingType<T> type, T orElse, Right right, Feature feature, String description) {
     private static final SortedMap<String, TopicSetting<?>> ROWS = new TreeMap<>();
-    private static final Pattern NUMBER = Pattern.compile("[0-9]{1,19}");
+    private static final String WITHOUT_EFFECT = "Stored and returned, without effect.";
 
     /** Only the leader of the registry knows the upper limit, which is a part of its configuration. */
     public static final TopicSetting<Long> MAX_BATCH_BYTES = row(
@@ -50,20 +56,91 @@ public record TopicSetting<T>(String name, Type<T> type, T orElse, Right right, 
             Feature.FIRST_TOPIC_SETTINGS,
             "Older records may be deleted, one segment of the log at a time. 0: no limit.");
 
+    /** Needs the right to delete, because a change from {@code compact} switches retention on. */
+    public static final TopicSetting<String> CLEANUP_POLICY = row(
+            "cleanup.policy",
+            list("compact|delete", "delete, compact, or both with a comma"),
+            "delete",
+            Right.DELETE,
+            Feature.TOPIC_SETTINGS,
+            "With `delete`, retention applies. `compact` alone keeps every record and switches retention off. Records"
+                    + " are not compacted.");
+
+    public static final TopicSetting<TimestampType> MESSAGE_TIMESTAMP_TYPE = row(
+            "message.timestamp.type",
+            oneOf(List.of(TimestampType.values())),
+            TimestampType.CREATE_TIME,
+            Right.ALTER,
+            Feature.TOPIC_SETTINGS,
+            "The timestamp that Kafka's clients get with a record: the producer's, or the time of the append.");
+
+    // The other topic settings of Kafka 3 and 4, with the widest limits of these releases. Applications and tools set
+    // them unasked, and fail if they are refused.
+    static {
+        SettingType<String> replicas = list("\\*|[0-9]+:[0-9]+", "* or a list of partition:node");
+        withoutEffect("compression.gzip.level", number(-1, 9), -1L);
+        withoutEffect("compression.lz4.level", number(1, 17), 9L);
+        withoutEffect(
+                "compression.type",
+                oneOf(List.of("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd")),
+                "producer");
+        withoutEffect("compression.zstd.level", number(-131_072, 22), 3L);
+        withoutEffect("delete.retention.ms", number(0, Long.MAX_VALUE), 86_400_000L);
+        withoutEffect("errors.deadletterqueue.group.enable", flag(), false);
+        withoutEffect("file.delete.delay.ms", number(0, Long.MAX_VALUE), 60_000L);
+        withoutEffect("flush.messages", number(1, Long.MAX_VALUE), 1L);
+        withoutEffect("flush.ms", number(0, Long.MAX_VALUE), 0L);
+        withoutEffect("follower.replication.throttled.replicas", replicas, "");
+        withoutEffect("index.interval.bytes", number(0, Integer.MAX_VALUE), 4_096L);
+        withoutEffect("leader.replication.throttled.replicas", replicas, "");
+        withoutEffect("local.retention.bytes", number(-2, Long.MAX_VALUE), -2L);
+        withoutEffect("local.retention.ms", number(-2, Long.MAX_VALUE), -2L);
+        withoutEffect("max.compaction.lag.ms", number(1, Long.MAX_VALUE), Long.MAX_VALUE);
+        withoutEffect("max.decompressed.message.bytes", number(-1, Integer.MAX_VALUE), (long) Integer.MAX_VALUE);
+        withoutEffect("message.downconversion.enable", flag(), true);
+        withoutEffect(
+                "message.format.version",
+                text("[0-9]+(\\.[0-9]+){1,3}(-IV[0-9]+)?", "a version, such as 3.0-IV1"),
+                "3.0-IV1");
+        withoutEffect("message.timestamp.after.max.ms", number(0, Long.MAX_VALUE), Long.MAX_VALUE);
+        withoutEffect("message.timestamp.before.max.ms", number(0, Long.MAX_VALUE), Long.MAX_VALUE);
+        withoutEffect("message.timestamp.difference.max.ms", number(0, Long.MAX_VALUE), Long.MAX_VALUE);
+        withoutEffect("min.cleanable.dirty.ratio", ratio(), 0.5);
+        withoutEffect("min.compaction.lag.ms", number(0, Long.MAX_VALUE), 0L);
+        withoutEffect("min.insync.replicas", number(1, Integer.MAX_VALUE), 1L);
+        withoutEffect("preallocate", flag(), false);
+        withoutEffect("remote.copy.lag.bytes", number(-1, Long.MAX_VALUE), 0L);
+        withoutEffect("remote.copy.lag.ms", number(-1, Long.MAX_VALUE), 0L);
+        withoutEffect("remote.log.copy.disable", flag(), false);
+        withoutEffect("remote.log.delete.on.disable", flag(), false);
+        withoutEffect("remote.storage.enable", flag(), false);
+        withoutEffect("segment.bytes", number(14, Integer.MAX_VALUE), 1L << 30);
+        withoutEffect("segment.index.bytes", number(4, Integer.MAX_VALUE), 10L << 20);
+        withoutEffect("segment.jitter.ms", number(0, Long.MAX_VALUE), 0L);
+        withoutEffect("segment.ms", number(1, Long.MAX_VALUE), 604_800_000L);
+        withoutEffect("unclean.leader.election.enable", flag(), false);
+    }
+
     public enum Right {
         ALTER,
         /** For a setting that can delete records. */
         DELETE
     }
 
-    /**
-     * The values that a setting can have. The registry stores a value as its {@code toString()}.
-     *
-     * @param limits the allowed values, as the cure in a refusal
-     * @param parse reads a user's text; throws an {@link IllegalArgumentException} whose message follows that text
-     * @param read reads a stored value, whatever the limits are today
-     */
-    public record Type<T>(String limits, Function<String, T> parse, Function<String, T> read) {}
+    public enum TimestampType {
+        CREATE_TIME,
+        LOG_APPEND_TIME;
+
+        @Override
+        public String toString() {
+            return this == CREATE_TIME ? "CreateTime" : "LogAppendTime";
+        }
+    }
+
+    /** False for a setting that is only stored and returned. */
+    public boolean hasEffect() {
+        return !description.equals(WITHOUT_EFFECT);
+    }
 
     /** Returns the rows by name. */
     public static SortedMap<String, TopicSetting<?>> all() {
@@ -85,7 +162,7 @@ public record TopicSetting<T>(String name, Type<T> type, T orElse, Right right, 
     }
 
     private static <T> TopicSetting<T> row(
-            String name, Type<T> type, T orElse, Right right, Feature feature, String description) {
+            String name, SettingType<T> type, T orElse, Right right, Feature feature, String description) {
         TopicSetting<T> row = new TopicSetting<>(name, type, orElse, right, feature, description);
         if (ROWS.put(name, row) != null) {
             throw new IllegalStateException("two topic settings are called " + name);
@@ -93,33 +170,7 @@ public record TopicSetting<T>(String name, Type<T> type, T orElse, Right right, 
         return row;
     }
 
-    private static Type<Long> size(long max) {
-        String limits = max == Long.MAX_VALUE ? "a size, 0 or more" : "a size, 0 to " + ByteSize.format(max);
-        Function<String, Long> parse = text -> {
-            long bytes = ByteSize.parse(text);
-            if (bytes > max) {
-                throw new IllegalArgumentException("is too large");
-            }
-            return bytes;
-        };
-        return new Type<>(limits, parse, Long::valueOf);
-    }
-
-    private static Type<Long> millis() {
-        Function<String, Long> parse = text -> {
-            if (NUMBER.matcher(text).matches() && Long.parseUnsignedLong(text) >= 0) {
-                return Long.valueOf(text);
-            }
-            if (text.matches("[0-9.]+")) {
-                throw new IllegalArgumentException("is too large, or not whole");
-            }
-            Duration duration = TimeSpan.parse(text);
-            if (!duration.equals(Duration.ofMillis(duration.toMillis()))) {
-                // Rounding down to 0 would switch the limit off.
-                throw new IllegalArgumentException("is not a whole number of milliseconds");
-            }
-            return duration.toMillis();
-        };
-        return new Type<>("milliseconds or a duration, 0 or more", parse, Long::valueOf);
+    private static <T> void withoutEffect(String name, SettingType<T> type, T orElse) {
+        row(name, type, orElse, Right.ALTER, Feature.TOPIC_SETTINGS, WITHOUT_EFFECT);
     }
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.api;
 
-import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.text.Suggestion;
 import java.util.Collections;
@@ -9,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * The values that a topic has for the rows of {@link TopicSetting}. They are kept as text by name, so the registry
@@ -20,6 +20,12 @@ import java.util.TreeMap;
 public record TopicSettings(Map<String, String> given, Map<String, String> resolved) {
     public static final TopicSettings DEFAULT = new TopicSettings(Map.of(), Map.of());
 
+    /**
+     * The stored form of a limit that was set to none on purpose. It reads as 0, but counts as given: Kafka's default is
+     * seven days, so a tool that copies settings to Kafka must see it.
+     */
+    public static final String NO_LIMIT = "-1";
+
     public TopicSettings {
         given = sorted(given);
         resolved = sorted(resolved);
@@ -28,6 +34,29 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
     public <T> T get(TopicSetting<T> setting) {
         String text = resolved.getOrDefault(setting.name(), given.get(setting.name()));
         return text == null ? setting.orElse() : setting.type().read().apply(text);
+    }
+
+    /** Whether the topic keeps every record, whatever its retention is. */
+    public boolean isOnlyCompact() {
+        return get(TopicSetting.CLEANUP_POLICY).equals("compact");
+    }
+
+    /** Says why a setting does not do what its name and value suggest; empty if it does. */
+    public Optional<String> noteOn(TopicSetting<?> setting) {
+        if (!setting.hasEffect()) {
+            return Optional.of("without effect");
+        }
+        if (setting.equals(TopicSetting.CLEANUP_POLICY)
+                && get(TopicSetting.CLEANUP_POLICY).contains("compact")) {
+            return Optional.of(
+                    isOnlyCompact()
+                            ? "every record is kept; nothing is compacted"
+                            : "retention applies; nothing is compacted");
+        }
+        boolean isRetention = setting.equals(TopicSetting.RETENTION_MS) || setting.equals(TopicSetting.RETENTION_BYTES);
+        return isRetention && isOnlyCompact() && given.containsKey(setting.name())
+                ? Optional.of("without effect while cleanup.policy is compact")
+                : Optional.empty();
     }
 
     public <T> TopicSettings with(TopicSetting<T> setting, T value) {
@@ -58,9 +87,6 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
     public record Change(Map<String, String> values) {
         public static final Change NONE = new Change(Map.of());
 
-        /** Bounds the work of parsing, the size of the registry and the length of a refusal. */
-        private static final int MAX_CHARS = 128;
-
         public Change {
             values = sorted(values);
         }
@@ -81,38 +107,35 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
                                 "is also given by a field or flag of its own; give only one");
                     }
                 } catch (IllegalArgumentException invalid) {
-                    return new Result.Refused<>(Refusal.of(
-                                    Reason.INVALID_ARGUMENT,
-                                    "setting \"" + shortened(name) + "\" = \"" + shortened(text) + "\" "
-                                            + invalid.getMessage())
-                            .with("field", "settings"));
+                    return new Result.Refused<>(SettingType.refusal(name, text, String.valueOf(invalid.getMessage())));
                 }
             }
             return new Result.Ok<>(new Change(all));
         }
 
         private static String parse(String name, String text) {
-            TopicSetting<?> setting = TopicSetting.named(name)
+            return TopicSetting.named(name)
                     .orElseThrow(() -> new IllegalArgumentException("is unknown: a topic has "
-                            + String.join(", ", TopicSetting.all().keySet())
-                            + Suggestion.of(name, TopicSetting.all().keySet())));
-            try {
-                if (text.length() > MAX_CHARS) {
-                    throw new IllegalArgumentException("has more than " + MAX_CHARS + " characters");
-                }
-                return text.isEmpty()
-                        ? ""
-                        : String.valueOf(setting.type().parse().apply(text));
-            } catch (IllegalArgumentException invalid) {
-                throw new IllegalArgumentException(
-                        invalid.getMessage() + "; it takes " + setting.type().limits(), invalid);
-            }
+                            + TopicSetting.all().values().stream()
+                                    .filter(TopicSetting::hasEffect)
+                                    .map(TopicSetting::name)
+                                    .collect(Collectors.joining(", "))
+                            + ", and stores Kafka's other topic settings"
+                            + Suggestion.of(name, TopicSetting.all().keySet())))
+                    .type()
+                    .toStored(text);
         }
 
-        private static String shortened(String text) {
-            return text.codePointCount(0, text.length()) <= MAX_CHARS
-                    ? text
-                    : text.substring(0, text.offsetByCodePoints(0, MAX_CHARS)) + "…";
+        /** Whether the change needs the right to delete. */
+        public boolean deletesRecords() {
+            return values.keySet().stream().anyMatch(TopicSetting::deletesRecords);
+        }
+
+        /** Returns what all nodes must know before the setting with this name may get its new value. */
+        public Feature featureOf(String name) {
+            boolean needsList =
+                    TopicSetting.featureOf(name) == Feature.FIRST_TOPIC_SETTINGS && NO_LIMIT.equals(values.get(name));
+            return needsList ? Feature.TOPIC_SETTINGS : TopicSetting.featureOf(name);
         }
 
         /** Returns the new value; empty if the setting stays as it is. */

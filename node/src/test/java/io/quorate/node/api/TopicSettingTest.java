@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.feature.Feature;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -40,7 +42,8 @@ class TopicSettingTest {
     void page() throws IOException {
         assertEquals(
                 TopicSetting.all().values().stream()
-                        .map(row -> "| `%s` | %s | %s | `%s` | %d | %s |"
+                        .sorted(Comparator.comparing(row -> !row.hasEffect()))
+                        .map(row -> (row.hasEffect() ? "| `%s` | %s | %s | `%s` | %d | %s |" : "| `%s` | %s |")
                                 .formatted(
                                         row.name(),
                                         row.type().limits(),
@@ -72,9 +75,14 @@ class TopicSettingTest {
         "retention.ms, 0060000, 60000",
         "retention.ms, 9223372036854775807, 9223372036854775807",
         "retention.bytes, 1.5KiB, 1536",
-        "max.batch.bytes, 2147483647, 2147483647"
+        "max.batch.bytes, 2147483647, 2147483647",
+        "cleanup.policy, 'delete , compact,delete', 'delete,compact'",
+        "message.timestamp.type, LogAppendTime, LogAppendTime",
+        "min.cleanable.dirty.ratio, .01, 0.01",
+        "preallocate, TRUE, true",
+        "local.retention.ms, -02, -2"
     })
-    @DisplayName("is stored as a plain number, however it was written")
+    @DisplayName("is stored in one form, however it was written")
     void stored(String name, String text, String stored) {
         assertEquals(Map.of(name, stored), parsed(name, text).values());
     }
@@ -90,6 +98,13 @@ class TopicSettingTest {
                 "retention.ms    | 0.4ms               | is not a whole number of milliseconds",
                 "retention.ms    | 9223372036854775808 | is too large",
                 "retention.bytes | lots                | write 65536, 64KiB",
+                "cleanup.policy  | compact,            | it takes delete, compact, or both",
+                "segment.ms      | 0                   | is out of range; it takes a number, 1 or more",
+                "segment.ms      | 18446744073709551617 | is out of range",
+                "segment.bytes   | 1GiB                | is not a whole number",
+                "preallocate     | yes                 | it takes true or false",
+                "compression.type | brotli             | it takes one of producer, uncompressed",
+                "min.cleanable.dirty.ratio | NaN       | it takes 0 to 1",
                 "max.batch.bytes | 2GiB                | is too large; it takes a size, 0 to 2147483647"
             })
     @DisplayName("that is unknown or invalid is refused with its name, its value and the cure")
@@ -109,6 +124,26 @@ class TopicSettingTest {
                         .length()
                 < 300);
         assertTrue(refusal(TopicSettings.Change.NONE.with(Map.of(huge, "1"))).length() < 2_000);
+    }
+
+    @Test
+    @DisplayName("is so short that all settings of the most topics fill at most half of the largest snapshot")
+    void bounded() {
+        int framingBytes = 8;
+        long bytes = TopicSetting.all().values().stream()
+                .mapToLong(row -> framingBytes
+                        + row.name().length()
+                        + switch (row.type().kind()) {
+                            case STRING, LIST -> SettingType.MAX_CHARS;
+                            case BOOLEAN, INT, LONG, DOUBLE ->
+                                String.valueOf(-Double.MIN_NORMAL).length();
+                        })
+                .sum();
+
+        assertTrue(bytes * MetadataLimits.MAX_PARTITIONS <= (64 << 20) / 2, bytes + " bytes a topic");
+        assertTrue(refusal(TopicSettings.Change.NONE.with(
+                        Map.of("leader.replication.throttled.replicas", "0:1,".repeat(40) + "0:1")))
+                .contains("more than 128 characters"));
     }
 
     @Test

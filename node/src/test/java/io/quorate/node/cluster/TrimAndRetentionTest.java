@@ -181,6 +181,23 @@ class TrimAndRetentionTest {
     }
 
     @Test
+    @DisplayName("the policy compact switches retention off, and together with delete it switches it on again")
+    void compact() {
+        TopicSettings.Change limits =
+                TopicSettings.Change.NONE.with(TopicSetting.RETENTION_BYTES, 1L).with(TopicSetting.RETENTION_MS, 1L);
+        cluster.alter("orders", limits.with(TopicSetting.CLEANUP_POLICY, "compact"), 0)
+                .value();
+        append(12);
+        cluster.run(5_000);
+        assertEquals(0, marks(cluster.leader(orders), orders).lowWatermark());
+
+        cluster.alter("orders", limits.with(TopicSetting.CLEANUP_POLICY, "compact,delete"), 0)
+                .value();
+
+        awaitLowWatermark(cluster.leader(orders), 12);
+    }
+
+    @Test
     @DisplayName("retention by age deletes a segment when its newest record is too old")
     void retentionByAge() {
         append(BATCHES);

@@ -53,7 +53,8 @@ final class AdminAnswers {
                 topic.getConfig().getRetentionBytes(),
                 topic.getPartitionsList().stream().map(AdminAnswers::partition).toList(),
                 byName(topic.getSettingsList()),
-                byName(topic.getDefaultSettingsList()));
+                byName(topic.getDefaultSettingsList()),
+                byName(topic.getSettingNotesList()));
     }
 
     static TailInfo tail(GetTailResponse response) {

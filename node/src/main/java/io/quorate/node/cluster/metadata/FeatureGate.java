@@ -3,7 +3,6 @@ package io.quorate.node.cluster.metadata;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.feature.Feature;
 import java.util.Optional;
@@ -31,8 +30,8 @@ record FeatureGate(MetadataStateMachine registry, Peers peers) {
     /** Refuses the first of these settings that some node would drop. */
     Optional<Refusal> whyNotKnown(TopicSettings.Change settings) {
         return settings.values().keySet().stream()
-                .flatMap(name ->
-                        whyNotOn(TopicSetting.featureOf(name), "topics with the setting \"" + name + "\"").stream())
+                .flatMap(
+                        name -> whyNotOn(settings.featureOf(name), "topics with the setting \"" + name + "\"").stream())
                 .findFirst();
     }
 }

@@ -15,6 +15,7 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
 import io.quorate.node.cluster.security.AccessCodec;
 import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
@@ -203,7 +204,9 @@ final class RegistryCodec {
     static List<Setting> writeSettings(TopicSettings.Change settings, Message.Builder message) {
         SortedMap<String, String> others = new TreeMap<>(settings.values());
         for (OwnField own : OWN_FIELDS) {
-            others.remove(own.setting().name());
+            if (settings.featureOf(own.setting().name()) == Feature.FIRST_TOPIC_SETTINGS) {
+                others.remove(own.setting().name());
+            }
             settings.get(own.setting()).ifPresent(value -> {
                 FieldDescriptor field = message.getDescriptorForType().findFieldByName(own.name());
                 boolean isInt = field.getJavaType() == FieldDescriptor.JavaType.INT;
@@ -218,7 +221,7 @@ final class RegistryCodec {
         for (OwnField own : OWN_FIELDS) {
             FieldDescriptor field = message.getDescriptorForType().findFieldByName(own.name());
             if (message.hasField(field)) {
-                all.put(own.setting().name(), message.getField(field).toString());
+                all.putIfAbsent(own.setting().name(), message.getField(field).toString());
             }
         }
         return new TopicSettings.Change(all);

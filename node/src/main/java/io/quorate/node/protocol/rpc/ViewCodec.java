@@ -75,9 +75,12 @@ final class ViewCodec {
                         .setRetentionMs(settings.get(TopicSetting.RETENTION_MS))
                         .setRetentionBytes(settings.get(TopicSetting.RETENTION_BYTES)));
         TopicSetting.all().forEach((name, setting) -> {
-            if (settings.given().containsKey(name)) {
+            if (settings.given().containsKey(name) && (withDefaults || setting.hasEffect())) {
                 topic.addSettings(SettingsCodec.encode(name, String.valueOf(settings.get(setting))));
-            } else if (withDefaults) {
+                if (withDefaults) {
+                    settings.noteOn(setting).ifPresent(note -> topic.addSettingNotes(SettingsCodec.encode(name, note)));
+                }
+            } else if (withDefaults && setting.hasEffect()) {
                 topic.addDefaultSettings(SettingsCodec.encode(name, String.valueOf(settings.get(setting))));
             }
         });

@@ -29,7 +29,9 @@ public record Retention(long millis, long bytes) {
     }
 
     static Retention of(TopicSettings settings) {
-        return new Retention(settings.get(TopicSetting.RETENTION_MS), settings.get(TopicSetting.RETENTION_BYTES));
+        return settings.isOnlyCompact()
+                ? new Retention(0, 0)
+                : new Retention(settings.get(TopicSetting.RETENTION_MS), settings.get(TopicSetting.RETENTION_BYTES));
     }
 
     /**

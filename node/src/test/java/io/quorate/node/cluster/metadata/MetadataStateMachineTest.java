@@ -391,6 +391,22 @@ class MetadataStateMachineTest {
         assertEquals(change, MetadataCodec.encode(MetadataCodec.decode(change)));
     }
 
+    @Test
+    @DisplayName("remembers a retention that was set to no limit on purpose, which needs feature level 2")
+    void noLimitOnPurpose() {
+        var noLimit = new TopicSettings.Change(Map.of("retention.ms", TopicSettings.NO_LIMIT));
+        apply(new Change.CreateTopic(
+                "a", 1, TopicSettings.DEFAULT.with(TopicSetting.RETENTION_MS, 5L), List.of(List.of(new NodeId(1)))));
+
+        apply(new Change.AlterTopic("a", 0, noLimit, 0, List.of(), 0));
+
+        TopicSettings read =
+                restored(registry.freeze().encode()).topic("a").orElseThrow().settings();
+        assertEquals(noLimit.values(), read.given());
+        assertEquals(0, read.get(TopicSetting.RETENTION_MS));
+        assertEquals(2, noLimit.featureOf("retention.ms").level());
+    }
+
     private static Payload hex(String digits) {
         return Payload.wrap(HexFormat.of().parseHex(digits));
     }
