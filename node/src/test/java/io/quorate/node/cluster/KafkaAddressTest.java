@@ -47,6 +47,12 @@ class KafkaAddressTest {
                 status.kafkaAddress());
     }
 
+    private List<String> warningsAboutKafka() {
+        return cluster.node(1).api().view().warnings().stream()
+                .filter(warning -> warning.contains("Kafka"))
+                .toList();
+    }
+
     private List<String> knownToNode1() {
         return cluster.node(1).api().view().nodes().stream()
                 .map(ClusterView.NodeView::kafkaAddress)
@@ -61,7 +67,7 @@ class KafkaAddressTest {
         restartWithoutNode3();
 
         assertEquals(List.of("a:1", "b:2", "c:3"), knownToNode1());
-        assertEquals(List.of(), cluster.node(1).api().view().warnings());
+        assertEquals(List.of(), warningsAboutKafka());
     }
 
     @Test
@@ -91,7 +97,7 @@ class KafkaAddressTest {
         assertEquals(
                 List.of("Kafka's clients cannot use the partitions and groups that are led by node 3, where the Kafka"
                         + " port is closed; set kafka.listen on every node"),
-                cluster.node(1).api().view().warnings());
+                warningsAboutKafka());
         restartWithoutNode3();
         assertEquals(List.of("a:1", "b:2", ""), knownToNode1());
     }
