@@ -9,6 +9,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.quorate.node.NodeSettings;
+import io.quorate.node.door.Door;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.peer.GrpcTransport;
 import io.quorate.node.protocol.port.Negotiator;
@@ -19,6 +20,7 @@ import io.quorate.node.protocol.rpc.UnreadAnswers;
 import io.quorate.node.protocol.rpc.access.AccessGuard;
 import io.quorate.node.protocol.rpc.forward.Addressee;
 import io.quorate.node.protocol.rpc.forward.Forwarder;
+import io.quorate.node.protocol.rpc.forward.LeaderCalls;
 import io.quorate.node.protocol.rpc.guard.RequestGuard;
 import java.io.IOException;
 import java.net.BindException;
@@ -68,6 +70,11 @@ final class Listeners {
         this.services = services.stream()
                 .map(service -> ServerInterceptors.intercept(service, clientGate))
                 .toList();
+    }
+
+    /** Returns the way in which other protocols use the services. */
+    LeaderCalls leaderCalls(Door door) {
+        return new LeaderCalls(door, loop, forwarder, services);
     }
 
     /** Opens the client port: the services for clients, health and reflection. */

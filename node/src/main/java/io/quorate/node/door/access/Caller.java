@@ -147,9 +147,13 @@ public final class Caller {
         return opening.charge() == Charge.APPEND;
     }
 
-    /** Returns what the leader must know of this caller. The leader decides again, and audits the action. */
+    /** Like {@link Grant#handOn}, for a caller that lasts for one call. */
     public Credentials.Forwarded handOn() {
         handedOn = true;
+        return forwarded();
+    }
+
+    Credentials.Forwarded forwarded() {
         return new Credentials.Forwarded(identity, credentials.label(origin));
     }
 
@@ -316,10 +320,16 @@ public final class Caller {
     }
 
     private <T> void serve(Action action, Grant.Work<T> work, Consumer<Result<T>> answer) {
-        work.run(new Grant(all, this, action.kind), result -> {
-            action.object.ifPresent(object -> auditOutcome(action, object.apply(this), result));
+        Grant grant = new Grant(all, this, action.kind);
+        work.run(grant, result -> {
+            action.object.ifPresent(object -> auditOutcome(action, grant, object.apply(this), result));
             answer.accept(result);
         });
+    }
+
+    /** Checks the rights of one part of a request that the door has charged already. */
+    Optional<Refusal> whyNot(Action part) {
+        return isOff() ? Optional.empty() : enforce(part.kind, objectionToRequest(part.rights.apply(this)));
     }
 
     /** In the mode observe, a missing login has been reported already. */
@@ -494,12 +504,12 @@ public final class Caller {
     // ---- audit
 
     /** The arguments of a failed action are left out: they may be invalid because they are a misplaced secret. */
-    private void auditOutcome(Action action, String object, Result<?> result) {
+    private void auditOutcome(Action action, Grant grant, String object, Result<?> result) {
         String user = user().orElse("");
         Reason reason =
                 result instanceof Result.Refused<?> refused ? refused.refusal().reason() : null;
         boolean unknown = reason == Reason.LEADERSHIP_LOST || reason == Reason.INTERNAL;
-        if (handedOn && !unknown) {
+        if ((handedOn || grant.isHandedOn()) && !unknown) {
             return;
         }
         if (reason == null || unknown) {

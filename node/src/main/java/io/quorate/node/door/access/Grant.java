@@ -5,12 +5,15 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.Decision;
 import io.quorate.node.cluster.security.Rule;
 import io.quorate.node.cluster.security.Security;
+import io.quorate.node.door.login.Credentials;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
@@ -28,6 +31,7 @@ public final class Grant {
     private final Callers all;
     private final Caller caller;
     private final Action.Kind action;
+    private boolean handedOn;
 
     Grant(Callers all, Caller caller, Action.Kind action) {
         this.all = all;
@@ -46,6 +50,29 @@ public final class Grant {
 
     public Security security() {
         return all.security;
+    }
+
+    /** Returns what the leader must know of the caller. The leader decides again, and audits this action. */
+    public Credentials.Forwarded handOn() {
+        handedOn = true;
+        return caller.forwarded();
+    }
+
+    boolean isHandedOn() {
+        return handedOn;
+    }
+
+    /**
+     * Checks the rights for one part of a request that answers each part by itself, such as one of its topics. A
+     * refusal is audited. The part costs no quota, and its outcome is not audited.
+     */
+    public Optional<Refusal> whyNot(Action part) {
+        return caller.whyNot(part);
+    }
+
+    /** Whether the caller would get this right in the present mode. Audits nothing. */
+    public boolean allows(Right right) {
+        return !caller.isRestricted() || caller.may(right);
     }
 
     public VisibleCluster cluster() {

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.access;
 
+import com.google.protobuf.Message;
 import io.grpc.Grpc;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.quorate.node.door.Door;
+import io.quorate.node.door.access.Action;
 import io.quorate.node.door.login.Origin;
 import io.quorate.node.door.login.TrustedProxies;
 import java.util.function.Consumer;
@@ -45,6 +48,14 @@ public final class AccessGuard {
     /** Guards a service of the peer port. There the forwarding node names the caller, and is believed. */
     public ServerServiceDefinition forPeers(ServerServiceDefinition service) {
         return guard(service, true);
+    }
+
+    /** Returns the action of a request that another protocol has translated, with its arguments for the audit log. */
+    public static <Q extends Message> Action actionOf(MethodDescriptor<Q, ?> method, Q request) {
+        return MethodRules.of(method)
+                .action()
+                .apply(request)
+                .withRequest(request.getSerializedSize(), new AuditedArguments(request));
     }
 
     private ServerServiceDefinition guard(ServerServiceDefinition service, boolean forwarded) {

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.grpc.Metadata;
 import io.quorate.node.door.access.Caller;
+import io.quorate.node.door.access.Grant;
 import io.quorate.node.door.login.Credentials;
 import io.quorate.node.door.login.Identity;
 import io.quorate.node.door.login.Login;
@@ -33,8 +34,15 @@ public record ForwardedCaller(Origin origin, Credentials.Forwarded credentials) 
 
     /** The password or token stays on this node. */
     public static void handOn(Caller caller, Metadata headers) {
-        Credentials.Forwarded credentials = caller.handOn();
-        Origin origin = caller.origin();
+        write(caller.origin(), caller.handOn(), headers);
+    }
+
+    /** Hands on one action of a caller that stays for more. */
+    public static void handOn(Grant grant, Metadata headers) {
+        write(grant.caller().origin(), grant.handOn(), headers);
+    }
+
+    private static void write(Origin origin, Credentials.Forwarded credentials, Metadata headers) {
         String text = origin.address() + " " + origin.port();
         if (credentials.identity() instanceof Login login) {
             text += " " + login.user() + " " + login.userId() + " " + login.kind() + " " + login.credential() + " "

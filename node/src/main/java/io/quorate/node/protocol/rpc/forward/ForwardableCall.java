@@ -10,7 +10,6 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.quorate.node.api.Budget;
 import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.guard.RequestGuard;
 import io.quorate.v1.ReadRequest;
@@ -58,9 +57,7 @@ final class ForwardableCall<Q, P> extends SimpleForwardingServerCall<Q, P> {
 
     @Override
     public void close(Status status, Metadata trailers) {
-        Optional<Refusal> notLeader = ErrorMapping.refusalOf(status, trailers)
-                .filter(refusal -> refusal.reason() == Reason.NOT_LEADER
-                        && refusal.metadata().containsKey("leader_id"));
+        Optional<Refusal> notLeader = ErrorMapping.refusalOf(status, trailers).filter(Forwarder::namesLeader);
         Q kept = request;
         request = null;
         if (notLeader.isPresent() && kept != null) {

@@ -6,23 +6,29 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Context;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.node.api.Budget;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Grant;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.GrpcServers;
+import io.quorate.node.protocol.rpc.access.ForwardedCaller;
 import io.quorate.raft.log.NodeId;
 import io.quorate.wire.Forwarding;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Lets a client use any node. If a service refuses a request as NOT_LEADER, this interceptor sends the request to the
@@ -79,13 +85,10 @@ public final class Forwarder implements ServerInterceptor {
 
     /** Starts the call to the leader that the refusal names. If that is impossible, it refuses the client's call. */
     <Q, P> Optional<Hop<Q, P>> hopFor(ServerCall<Q, P> client, Q request, Refusal notLeader, Context context) {
-        NodeId leader = new NodeId(Integer.parseInt(notLeader.metadata().get("leader_id")));
+        NodeId leader = leaderIn(notLeader);
         Optional<Channel> channel = peers.to(leader);
         if (channel.isEmpty()) {
-            refuse(
-                    client,
-                    Refusal.of(Reason.NO_LEADER, "this node has no contact with the leader, node " + leader.value())
-                            .retryAfter(NO_CONTACT_RETRY_MILLIS));
+            refuse(client, noContact(leader));
             return Optional.empty();
         }
         boolean unary = client.getMethodDescriptor().getType().serverSendsOneMessage();
@@ -109,6 +112,61 @@ public final class Forwarder implements ServerInterceptor {
         } finally {
             context.detach(previous);
         }
+    }
+
+    /** Passes on a request that has no gRPC client, to the leader that the refusal names. */
+    <Q, P> void ask(
+            Grant grant, MethodDescriptor<Q, P> method, Q request, Refusal notLeader, Consumer<Result<P>> answer) {
+        NodeId leader = leaderIn(notLeader);
+        Optional<Channel> channel = peers.to(leader);
+        if (channel.isEmpty()) {
+            answer.accept(new Result.Refused<>(noContact(leader)));
+            return;
+        }
+        if (!unaryCalls.admits(1)) {
+            answer.accept(new Result.Refused<>(overloaded(notLeader, unaryCalls, "requests")));
+            return;
+        }
+        unaryCalls.take(1);
+        Metadata headers = new Addressee(clusterId, leader).headers();
+        ForwardedCaller.handOn(grant, headers);
+        ClientCall<Q, P> call = channel.get().newCall(method, CallOptions.DEFAULT);
+        call.start(
+                new ClientCall.Listener<>() {
+                    private Optional<Result<P>> response = Optional.empty();
+
+                    @Override
+                    public void onMessage(P message) {
+                        response = Optional.of(new Result.Ok<>(message));
+                    }
+
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        unaryCalls.giveBack(1);
+                        answer.accept(
+                                response.orElseGet(() -> new Result.Refused<>(ErrorMapping.refusalOf(status, trailers)
+                                        .orElseGet(() -> status.getCode() == Status.Code.UNIMPLEMENTED
+                                                ? notLeader
+                                                : Hop.broken(method, status)))));
+                    }
+                },
+                headers);
+        call.sendMessage(request);
+        call.halfClose();
+        call.request(1);
+    }
+
+    static boolean namesLeader(Refusal refusal) {
+        return refusal.reason() == Reason.NOT_LEADER && refusal.metadata().containsKey("leader_id");
+    }
+
+    private static NodeId leaderIn(Refusal notLeader) {
+        return new NodeId(Integer.parseInt(notLeader.metadata().get("leader_id")));
+    }
+
+    private static Refusal noContact(NodeId leader) {
+        return Refusal.of(Reason.NO_LEADER, "this node has no contact with the leader, node " + leader.value())
+                .retryAfter(NO_CONTACT_RETRY_MILLIS);
     }
 
     static void refuse(ServerCall<?, ?> call, Refusal refusal) {

@@ -4,6 +4,7 @@ package io.quorate.node.protocol.rpc.forward;
 import com.google.protobuf.MessageLite;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -128,15 +129,15 @@ final class Hop<Q, P> extends ClientCall.Listener<P> {
             switch (status.getCode()) {
                 case UNIMPLEMENTED -> refuse(notLeader);
                 case DEADLINE_EXCEEDED -> client.close(status, new Metadata());
-                default -> refuse(broken(status));
+                default -> refuse(broken(client.getMethodDescriptor(), status));
             }
         }
     }
 
     /** The leader may have carried out the request before the connection broke. */
-    private Refusal broken(Status status) {
+    static Refusal broken(MethodDescriptor<?, ?> method, Status status) {
         String text = "this node passed the request on to the leader, and that call ended as " + status.getCode();
-        Refusal refusal = UnreadAnswers.changesNothing(client.getMethodDescriptor())
+        Refusal refusal = UnreadAnswers.changesNothing(method)
                 ? Refusal.of(Reason.NO_LEADER, text)
                 : Refusal.of(Reason.LEADERSHIP_LOST, text + "; the request may have taken effect");
         return refusal.retryAfter(RETRY_MILLIS);
