@@ -11,21 +11,21 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /** Waits for another process. It always waits for a condition, never for a fixed time. */
-final class Await {
+public final class Await {
     /** Factor for all time limits, those of the nodes included. Use {@code -Dlive.patience=5} on a busy machine. */
     static final int PATIENCE = Integer.getInteger("live.patience", 1);
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /** A condition. An exception means that it does not hold yet. */
-    interface Condition {
+    public interface Condition {
         boolean holds() throws Exception;
     }
 
     private Await() {}
 
     /** Waits for the condition. After {@code limit} it fails with the description, the last exception and the nodes' logs. */
-    static void until(String what, Duration limit, Condition condition) {
+    public static void until(String what, Duration limit, Condition condition) {
         Exception last = null;
         long deadline = System.nanoTime() + PATIENCE * limit.toNanos();
         boolean inTime;
@@ -49,7 +49,7 @@ final class Await {
     }
 
     /** Waits until the source has a value, and returns it. */
-    static <T> T value(String what, Duration limit, Supplier<Optional<T>> source) {
+    public static <T> T value(String what, Duration limit, Supplier<Optional<T>> source) {
         AtomicReference<T> found = new AtomicReference<>();
         until(what, limit, () -> {
             source.get().ifPresent(found::set);
