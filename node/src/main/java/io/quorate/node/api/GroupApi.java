@@ -23,6 +23,8 @@ public interface GroupApi {
      */
     record Location(int nodeId, String address, int partition) {}
 
+    OffsetApi kafkaOffsets();
+
     void findCoordinator(String group, Consumer<Result<Location>> answer);
 
     /** Opens the stream of a member. The sink is called until it is refused or the stream is closed. */

@@ -47,6 +47,12 @@ public enum Feature {
      */
     WIRE_CHECKSUMS(2),
 
+    /**
+     * Consumer groups take Kafka's commits and members, names of any UTF-8, and more text. The entries and snapshots of
+     * coordinators have version 2.
+     */
+    KAFKA_GROUPS(2),
+
     /** The registry stores further topic settings by name. A setting of a later release names a later feature. */
     TOPIC_SETTINGS(2),
 

@@ -17,6 +17,9 @@ import io.quorate.node.api.GroupMembers.Assigned;
 import io.quorate.node.api.GroupOffsets;
 import io.quorate.node.api.GroupOffsets.Target;
 import io.quorate.node.api.GroupOffsets.To;
+import io.quorate.node.api.OffsetApi.Offset;
+import io.quorate.node.api.OffsetApi.Sender;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
@@ -26,6 +29,7 @@ import io.quorate.node.server.metrics.NodeMetrics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -257,7 +261,51 @@ class GroupOffsetsTest {
     }
 
     @Test
-    @DisplayName("of a topic are neither deleted nor reset beside members until every node knows how")
+    @DisplayName("follow the last of Kafka's commits, also backwards, and keep its text and epoch over a failover")
+    void lastCommitWins() {
+        start(3);
+        group = new VirtualGroup(cluster, "Zürich / \"billing\" + 1");
+        TopicPartition missing = new TopicPartition("orders", 9);
+        group.replace(Sender.NO_MEMBER, orders, 9).value();
+
+        List<Optional<Refusal>> verdicts = group.replace(
+                        Sender.NO_MEMBER, new Offset(missing, 1, -1, ""), new Offset(orders, 4, 7, "note"))
+                .value();
+        group.coordinator().crash();
+        cluster.run(3_000);
+
+        assertEquals(Reason.UNKNOWN_PARTITION, verdicts.get(0).orElseThrow().reason());
+        assertEquals(Optional.empty(), verdicts.get(1));
+        Offset stored = group.fetch(Sender.NO_MEMBER).value().get(0);
+        assertEquals(new Offset(stored.partition(), 4, 7, "note"), stored);
+
+        group.replace(Sender.NO_MEMBER, orders, -1).value();
+        assertEquals(List.of(), group.fetch(Sender.NO_MEMBER).value());
+    }
+
+    @Test
+    @DisplayName("take none of Kafka's commits while one of Quorate's own members reads, whose id may be any text")
+    void noReplaceUnderMembers() {
+        start(1);
+        group.join("ü+/=", "", "orders");
+
+        assertEquals(
+                Reason.GROUP_NOT_EMPTY,
+                group.replace(Sender.NO_MEMBER, orders, 1).refusal().reason());
+        assertEquals(
+                Reason.UNKNOWN_MEMBER,
+                group.replace(new Sender("ü+/=", "", 2), orders, 1).refusal().reason());
+        assertEquals(
+                Reason.INVALID_ARGUMENT,
+                group.join("a\033b", "", "orders").refusal.reason());
+        assertEquals(
+                Reason.INVALID_ARGUMENT,
+                group.join("ü".repeat(128), "", "orders").refusal.reason());
+    }
+
+    @Test
+    @DisplayName(
+            "of a topic are neither deleted, replaced nor reset beside members, and take no wide names, until every node knows how")
     void olderNode() {
         cluster = new VirtualCluster(3);
         cluster.network()
@@ -273,6 +321,15 @@ class GroupOffsetsTest {
         group.join("m", "", "orders");
 
         assertEquals(Reason.FEATURE_NOT_ENABLED, deleteOffsets("old").refusal().reason());
+        assertEquals(
+                Reason.FEATURE_NOT_ENABLED,
+                group.replace(Sender.NO_MEMBER, old, 1).refusal().reason());
+        assertEquals(
+                Reason.FEATURE_NOT_ENABLED,
+                group.join("a/b", "", "orders").refusal.reason());
+        assertEquals(
+                Reason.FEATURE_NOT_ENABLED,
+                new VirtualGroup(cluster, "a b").commit(old, 1).refusal().reason());
         assertEquals(
                 Reason.GROUP_NOT_EMPTY, reset("old", To.END, 0, false).refusal().reason());
 

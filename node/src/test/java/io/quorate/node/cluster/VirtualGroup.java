@@ -15,6 +15,7 @@ import io.quorate.node.api.GroupOffsets.Commit;
 import io.quorate.node.api.GroupOffsets.Offset;
 import io.quorate.node.api.GroupOffsets.Position;
 import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -23,6 +24,7 @@ import io.quorate.node.cluster.VirtualCluster.Answer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -89,6 +91,18 @@ final class VirtualGroup {
 
     Answer<List<Long>> commit(TopicPartition partition, long offset) {
         return ask((api, answer) -> api.commit(commitOf(partition, offset, ""), answer));
+    }
+
+    Answer<List<Optional<Refusal>>> replace(OffsetApi.Sender sender, TopicPartition partition, long offset) {
+        return replace(sender, new OffsetApi.Offset(partition, offset, OffsetApi.NO_EPOCH, ""));
+    }
+
+    Answer<List<Optional<Refusal>>> replace(OffsetApi.Sender sender, OffsetApi.Offset... offsets) {
+        return ask((api, answer) -> api.kafkaOffsets().replace(name, sender, List.of(offsets), answer));
+    }
+
+    Answer<List<OffsetApi.Offset>> fetch(OffsetApi.Sender sender) {
+        return ask((api, answer) -> api.kafkaOffsets().fetch(name, sender, topic -> true, answer));
     }
 
     List<Position> positions(String topic) {

@@ -208,7 +208,7 @@ class GroupServiceTest {
     @Test
     @DisplayName("names the field of an invalid request")
     void invalid() {
-        assertInvalid("group", commit("a b", offset()));
+        assertInvalid("group", commit("a\tb", offset()));
         assertInvalid("offsets", commit("g", offset()).clearOffsets());
         assertInvalid("offsets", commit("g", offset()).addOffsets(offset()));
         assertInvalid("offsets.offset", commit("g", offset().setOffset(-1)));

@@ -37,6 +37,9 @@ final class AssignmentPlan {
         }
     }
 
+    /** More grants to members with long ids would not fit into one entry. The next step has the rest. */
+    private static final int MAX_GRANTS = 4_000;
+
     private final TopicCatalog catalog;
     private final Room room;
     private final SortedSet<String> topics = new TreeSet<>();
@@ -112,7 +115,7 @@ final class AssignmentPlan {
         List<Command.Grant> grants = new ArrayList<>();
         awaiting.clear();
         wanted.forEach((partition, member) -> {
-            if (!group.owners().containsKey(partition)) {
+            if (!group.owners().containsKey(partition) && grants.size() < MAX_GRANTS) {
                 grants.add(new Command.Grant(partition, member));
             }
             if (!nextOwner(group, partition).isEmpty()) {

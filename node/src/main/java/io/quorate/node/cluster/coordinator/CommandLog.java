@@ -7,6 +7,8 @@ import io.quorate.node.api.Result;
 import io.quorate.node.cluster.coordinator.state.Command;
 import io.quorate.node.cluster.coordinator.state.CommandCodec;
 import io.quorate.node.cluster.coordinator.state.Effect;
+import io.quorate.node.cluster.coordinator.state.GroupStateMachine;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.replication.replica.ReadBarrier;
 import io.quorate.node.replication.replica.Replica;
@@ -27,7 +29,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * A coordinator's access to its Raft group, for one term. The commands of one turn of the event loop become one entry.
@@ -56,15 +57,15 @@ final class CommandLog {
 
     private final ArrayDeque<Applied> applied = new ArrayDeque<>();
 
-    private final Supplier<List<Command>> restatement;
+    private final GroupStateMachine machine;
 
     /** The part of the restatement that is not proposed yet. It stays valid, because no command overtakes it. */
     private final ArrayDeque<Command> unstated = new ArrayDeque<>();
 
     private boolean restated;
 
-    CommandLog(Replica replica, Supplier<List<Command>> restatement) {
-        this.restatement = restatement;
+    CommandLog(Replica replica, GroupStateMachine machine) {
+        this.machine = machine;
         this.replica = replica;
         this.term = replica.core().term();
     }
@@ -90,7 +91,7 @@ final class CommandLog {
 
     private Result<Boolean> restate() {
         if (!restated && unstated.isEmpty()) {
-            unstated.addAll(restatement.get());
+            unstated.addAll(machine.restatement());
         }
         while (!unstated.isEmpty()) {
             List<Payload> commands = fillEntry(unstated, command -> command);
@@ -125,7 +126,9 @@ final class CommandLog {
             return new Result.Refused<>(
                     PartitionRefusals.diskFull(context.disk().space()));
         }
-        Payload entry = CommandCodec.entry(Expiry.isSure(context.time()), commands);
+        // The registry here may be behind that of an earlier leader.
+        boolean isWide = machine.isWide() || context.features().isOn(Feature.KAFKA_GROUPS);
+        Payload entry = CommandCodec.entry(isWide, Expiry.isSure(context.time()), commands);
         ProposeResult result = replica.propose(
                 new Proposal(EntryType.COMMAND, 0, context.time().millis(), entry));
         if (result instanceof ProposeResult.Overloaded overloaded) {

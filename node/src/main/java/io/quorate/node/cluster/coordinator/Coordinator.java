@@ -2,9 +2,12 @@
 package io.quorate.node.cluster.coordinator;
 
 import io.quorate.node.api.GroupMembers.Hello;
+import io.quorate.node.api.OffsetApi;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.coordinator.state.Command;
 import io.quorate.node.cluster.coordinator.state.Effect;
+import io.quorate.node.cluster.coordinator.state.EpochRules;
 import io.quorate.node.cluster.coordinator.state.Group;
 import io.quorate.node.cluster.coordinator.state.GroupRefusals;
 import io.quorate.node.cluster.coordinator.state.GroupStateMachine;
@@ -12,6 +15,7 @@ import io.quorate.node.cluster.coordinator.state.Member;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.raft.log.EntryId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -21,6 +25,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Serves the groups of one partition of the internal topic, for one term of its leader. It decides from the applied
@@ -58,7 +63,7 @@ public final class Coordinator {
         this.machine = machine;
         this.catalog = catalog;
         this.settings = settings;
-        this.log = new CommandLog(replica, machine::restatement);
+        this.log = new CommandLog(replica, machine);
         this.expiry = new Expiry(replica.context().time(), settings, log);
         this.journal =
                 new GroupJournal(replica.name().groupId(), replica.context().observer());
@@ -75,6 +80,30 @@ public final class Coordinator {
     /** Answers from a state that has every change that was acknowledged before this call. */
     public <T> void read(Function<GroupReports, Result<T>> query, Consumer<Result<T>> answer) {
         log.confirm(() -> answer.accept(query.apply(reports)), refusal -> answer.accept(new Result.Refused<>(refusal)));
+    }
+
+    /** See {@link OffsetApi#fetch}. */
+    public void fetch(
+            String name,
+            OffsetApi.Sender sender,
+            Predicate<String> topics,
+            Consumer<Result<List<OffsetApi.Offset>>> answer) {
+        read(confirmed -> offsetsOf(name, sender, topics), answer);
+    }
+
+    private Result<List<OffsetApi.Offset>> offsetsOf(String name, OffsetApi.Sender sender, Predicate<String> topics) {
+        Optional<Group> group = machine.group(name);
+        Optional<Refusal> fenced =
+                sender.isMember() ? group.flatMap(found -> EpochRules.whyNoMember(found, sender)) : Optional.empty();
+        if (fenced.isPresent()) {
+            return new Result.Refused<>(fenced.get());
+        }
+        List<OffsetApi.Offset> offsets = new ArrayList<>();
+        group.ifPresent(found -> found.offsets().forEach((id, stored) -> catalog.name(id)
+                .filter(partition -> topics.test(partition.topic()))
+                .ifPresent(partition -> offsets.add(
+                        new OffsetApi.Offset(partition, stored.offset(), stored.leaderEpoch(), stored.text())))));
+        return new Result.Ok<>(offsets);
     }
 
     /** Describes the groups without asking a majority, for metrics. */

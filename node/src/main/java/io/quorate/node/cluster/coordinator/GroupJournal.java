@@ -25,6 +25,8 @@ final class GroupJournal {
     void record(Command command, Effect effect) {
         if (command instanceof Command.Commit commit) {
             observer.onOffsetsCommitted(commit.offsets().size());
+        } else if (command instanceof Command.Replace replace) {
+            observer.onOffsetsCommitted(replace.offsets().size());
         } else if (effect.changed()) {
             recordChange(command, "group \"" + command.group() + "\"");
         }

@@ -5,6 +5,7 @@ import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.GroupMembers;
 import io.quorate.node.api.GroupOffsets;
+import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Result;
 import java.util.List;
 import java.util.function.BiFunction;
@@ -40,6 +41,11 @@ record VisibleGroups(GroupApi all, Grant grant) implements GroupApi {
 
     private <T> Consumer<Result<T>> showing(BiFunction<T, Viewer, T> filter, Consumer<Result<T>> answer) {
         return result -> answer.accept(result.map(whole -> grant.show(whole, filter)));
+    }
+
+    @Override
+    public OffsetApi kafkaOffsets() {
+        return new VisibleOffsets(all.kafkaOffsets(), grant);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.GroupDescription.MemberView;
 import io.quorate.node.api.GroupOffsets;
+import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.cluster.security.Decision;
 import io.quorate.node.cluster.security.Operation;
@@ -74,6 +75,10 @@ final class VisibleParts {
 
     static GroupOffsets ofOffsets(GroupOffsets all, Viewer viewer) {
         return new GroupOffsets(all.generation(), ofPositions(all.partitions(), viewer));
+    }
+
+    static List<OffsetApi.Offset> ofStored(List<OffsetApi.Offset> all, Viewer viewer) {
+        return keep(all, offset -> offset.partition().topic(), viewer);
     }
 
     private static List<GroupOffsets.Position> ofPositions(List<GroupOffsets.Position> all, Viewer viewer) {

@@ -45,7 +45,7 @@ class AssignmentPlanTest {
                 "wide", 1, TopicSettings.DEFAULT, Collections.nCopies(1_000, List.of(new NodeId(1))));
         registry.apply(entry(MetadataCodec.encode(new MetadataCodec.Command(1, topic))));
         Command join = new Command.Join("g", new Member.Profile("m", "", "", List.of("wide"), 1_000, 1_000));
-        groups.apply(entry(CommandCodec.entry(true, List.of(CommandCodec.encode(join)))));
+        groups.apply(entry(CommandCodec.entry(false, true, List.of(CommandCodec.encode(join)))));
         Group group = groups.group("g").orElseThrow();
         List<AssignmentPlan> others = Stream.generate(() -> new AssignmentPlan(catalog, room))
                 .limit(Usage.MAX_OWNERS / 1_000)

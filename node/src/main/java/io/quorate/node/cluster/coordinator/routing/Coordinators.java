@@ -68,7 +68,11 @@ final class Coordinators {
      */
     void find(String group, boolean creates, Consumer<Result<Coordinator>> answer) {
         withPartitions(answer, partitions -> {
-            if (!partitions.isEmpty()) {
+            // A coordinator of an older release would refuse the name, and strand the group.
+            if (requireWideUnless(RequestChecks.isNarrow(group), RequestChecks.WIDE_GROUPS)
+                    instanceof Result.Refused<Boolean> refused) {
+                answer.accept(new Result.Refused<>(refused.refusal()));
+            } else if (!partitions.isEmpty()) {
                 TopicPartition home = homeOf(group);
                 answer.accept(local.coordinator(home)
                         .mapRefusal(refusal -> refusal.with("coordinator_partition", home.partition())));
@@ -117,6 +121,10 @@ final class Coordinators {
                         things + " need feature level " + feature.level() + ", the cluster is at level "
                                 + metadata.registry().featureLevel()
                                 + "; start every node with a release that has them"));
+    }
+
+    Result<Boolean> requireWideUnless(boolean isNarrow, String things) {
+        return isNarrow ? new Result.Ok<>(true) : require(Feature.KAFKA_GROUPS, things);
     }
 
     /** Goes on once this node knows every acknowledged change of topics, and refuses if it cannot find that out. */

@@ -5,6 +5,7 @@ import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.GroupMembers;
 import io.quorate.node.api.GroupOffsets;
+import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -27,12 +28,12 @@ import java.util.function.Supplier;
 /** Checks each request about a group, looks up its topics, and takes it to the coordinator. Event loop only. */
 final class GroupRequests implements GroupApi {
     /** About the memory of a request with its call, and of each partition or topic that it names. */
-    private static final int REQUEST_BYTES = 2 << 10;
+    static final int REQUEST_BYTES = 2 << 10;
 
-    private static final int ITEM_BYTES = 512;
+    static final int ITEM_BYTES = 512;
 
     /** The size of an answer is not known in advance. These weights limit how many are made at once. */
-    private static final int QUERY_BYTES = 32 << 10;
+    static final int QUERY_BYTES = 32 << 10;
 
     private static final int LIST_BYTES = 1 << 20;
 
@@ -64,22 +65,21 @@ final class GroupRequests implements GroupApi {
         this.resets = new OffsetReset(catalog, finder, node.time(), node.features());
     }
 
-    private <T> void serve(
-            Optional<Refusal> invalid, long sizeBytes, Consumer<Result<T>> answer, Attempts.Step<T> step) {
+    <T> void serve(Optional<Refusal> invalid, long sizeBytes, Consumer<Result<T>> answer, Attempts.Step<T> step) {
         invalid.ifPresentOrElse(
                 refusal -> attempts.tell(answer, new Result.Refused<>(refusal)),
                 () -> attempts.run(sizeBytes, coordinators.patienceMillis(), step, answer));
     }
 
     /** @param creates whether the request makes sense for a group that does not exist yet */
-    private <T> Attempts.Step<T> atCoordinator(
+    <T> Attempts.Step<T> atCoordinator(
             String group, boolean creates, BiConsumer<Coordinator, Consumer<Result<T>>> step) {
         return answer -> coordinators.find(
                 group, creates, found -> found.orRefuse(answer, coordinator -> step.accept(coordinator, answer)));
     }
 
     /** Like {@link #atCoordinator}, with a current registry. An older one might take a deleted topic for its successor. */
-    private <T> Attempts.Step<T> withCurrentTopics(
+    <T> Attempts.Step<T> withCurrentTopics(
             String group, boolean creates, BiConsumer<Coordinator, Consumer<Result<T>>> step) {
         return atCoordinator(
                 group,
@@ -100,6 +100,11 @@ final class GroupRequests implements GroupApi {
         return Result.all(topics.stream()
                 .map(topic -> catalog.resolve(new TopicPartition(topic, 0)))
                 .toList());
+    }
+
+    @Override
+    public OffsetApi kafkaOffsets() {
+        return new OffsetRequests(this, coordinators, catalog);
     }
 
     @Override
@@ -129,8 +134,9 @@ final class GroupRequests implements GroupApi {
     @Override
     public GroupMembers.Stream join(GroupMembers.Hello hello, GroupMembers.Sink sink) {
         MemberStream stream = new MemberStream(sink);
-        Attempts.Step<Boolean> step =
-                atCoordinator(hello.group(), true, (coordinator, done) -> join(coordinator, hello, stream, done));
+        Attempts.Step<Boolean> step = atCoordinator(hello.group(), true, (coordinator, done) -> coordinators
+                .requireWideUnless(RequestChecks.isNarrow(hello), RequestChecks.WIDE_MEMBERS)
+                .orRefuse(done, on -> join(coordinator, hello, stream, done)));
         serve(
                 RequestChecks.hello(hello, settings),
                 REQUEST_BYTES + (long) ITEM_BYTES * hello.topics().size(),

@@ -2,7 +2,9 @@
 package io.quorate.node.cluster.coordinator.routing;
 
 import io.quorate.node.api.GroupMembers;
+import io.quorate.node.api.GroupNames;
 import io.quorate.node.api.GroupOffsets;
+import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
@@ -16,12 +18,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Checks the names and sizes in requests about groups. Each check returns the refusal for an invalid request. */
 final class RequestChecks {
-    private static final int MAX_MEMBER_ID_LENGTH = 64;
+    static final String WIDE_GROUPS = "group names other than up to 200 characters of [A-Za-z0-9._-]";
+    static final String WIDE_MEMBERS = "members with more than 100 topics, or with ids other than up to 64 characters"
+            + " of [A-Za-z0-9._-] (200 for an instance),";
+
+    // The limits below feature level 2.
+    private static final int NARROW_NAME_LENGTH = 200;
+    private static final int NARROW_MEMBER_ID_LENGTH = 64;
+    private static final int NARROW_TOPICS = 100;
+
     private static final int MAX_CLIENT_LENGTH = 200;
-    private static final int MAX_TOPICS = 100;
+    private static final int MAX_TOPICS = 1_000;
     private static final int MAX_FORMER_IDS = 8;
     private static final int MAX_TEXT_BYTES = 4_096;
     private static final int MAX_TEXT_BYTES_OF_COMMIT = 256 << 10;
@@ -33,11 +44,34 @@ final class RequestChecks {
     private RequestChecks() {}
 
     static Optional<Refusal> group(String name) {
-        return TopicName.checkLike("group", "group name", TopicName.MAX_LENGTH, name);
+        return GroupNames.check("group", "group name", name);
     }
 
     static Optional<Refusal> member(String id) {
-        return TopicName.checkLike("member_id", "member id", MAX_MEMBER_ID_LENGTH, id);
+        return GroupNames.check("member_id", "member id", id);
+    }
+
+    static Optional<Refusal> instance(String id) {
+        return id.isEmpty() ? Optional.empty() : GroupNames.check("instance_id", "instance id", id);
+    }
+
+    static Optional<Refusal> sender(OffsetApi.Sender sender) {
+        return sender.isMember() ? member(sender.memberId()).or(() -> instance(sender.instanceId())) : Optional.empty();
+    }
+
+    /** Whether a coordinator below feature level 2 takes this name of a group or an instance. */
+    static boolean isNarrow(String name) {
+        return isNarrow(name, NARROW_NAME_LENGTH);
+    }
+
+    static boolean isNarrow(GroupMembers.Hello hello) {
+        return isNarrow(hello.memberId(), NARROW_MEMBER_ID_LENGTH)
+                && (hello.instanceId().isEmpty() || isNarrow(hello.instanceId()))
+                && hello.topics().size() <= NARROW_TOPICS;
+    }
+
+    private static boolean isNarrow(String name, int maxLength) {
+        return TopicName.checkLike("", "", maxLength, name).isEmpty();
     }
 
     static Optional<Refusal> topics(List<String> topics, int atLeast) {
@@ -48,13 +82,9 @@ final class RequestChecks {
         return group(hello.group())
                 .or(() -> member(hello.memberId()))
                 .or(() -> range("former_member_ids", hello.formerIds().size(), 0, MAX_FORMER_IDS, "ids"))
-                .or(() -> each(
-                        hello.formerIds(),
-                        id -> TopicName.checkLike("former_member_ids", "member id", MAX_MEMBER_ID_LENGTH, id)))
+                .or(() -> each(hello.formerIds(), id -> GroupNames.check("former_member_ids", "member id", id)))
                 .or(() -> topics(hello.topics(), 1))
-                .or(() -> hello.instanceId().isEmpty()
-                        ? Optional.empty()
-                        : TopicName.checkLike("instance_id", "instance id", TopicName.MAX_LENGTH, hello.instanceId()))
+                .or(() -> instance(hello.instanceId()))
                 .or(() -> timeout("session_timeout_ms", hello.sessionMillis(), settings, MAX_SESSION_MILLIS))
                 .or(() -> timeout("release_timeout_ms", hello.releaseMillis(), settings, MAX_RELEASE_MILLIS))
                 .or(() -> range("client", hello.client().length(), 0, MAX_CLIENT_LENGTH, "characters"))
@@ -89,15 +119,21 @@ final class RequestChecks {
                                 "sequence",
                                 "only a member may set it; use a reset to move offsets back")
                         : member(commit.memberId()))
-                .or(() -> range("offsets", commit.offsets().size(), 1, MetadataLimits.MAX_PARTITIONS, "offsets"))
-                .or(() -> each(commit.offsets(), offset -> offset(offset, seen)))
-                .or(() -> range("offsets.text", textBytes(commit), 0, MAX_TEXT_BYTES_OF_COMMIT, "bytes in one commit"));
+                .or(() -> commitSize(commit.offsets().size(), textBytes(commit)))
+                .or(() -> each(commit.offsets(), offset -> offset(offset, seen)));
+    }
+
+    static Optional<Refusal> commitSize(int offsets, long textBytes) {
+        return range("offsets", offsets, 1, MetadataLimits.MAX_PARTITIONS, "offsets")
+                .or(() -> range("offsets.text", textBytes, 0, MAX_TEXT_BYTES_OF_COMMIT, "bytes in one commit"));
     }
 
     static long textBytes(GroupOffsets.Commit commit) {
-        return commit.offsets().stream()
-                .mapToLong(offset -> Payload.utf8(offset.text()).size())
-                .sum();
+        return textBytes(commit.offsets().stream().map(GroupOffsets.Offset::text));
+    }
+
+    static long textBytes(Stream<String> texts) {
+        return texts.mapToLong(text -> Payload.utf8(text).size()).sum();
     }
 
     private static Optional<Refusal> offset(GroupOffsets.Offset offset, Set<TopicPartition> seen) {
@@ -106,8 +142,12 @@ final class RequestChecks {
         return TopicName.check(name.topic())
                 .or(() -> seen.add(name) ? Optional.empty() : Optional.of(twice("offsets", name)))
                 .or(() -> unless(offset.offset() >= 0, "offsets.offset", "must not be negative"))
-                .or(() -> range("offsets.text", Payload.utf8(offset.text()).size(), 0, MAX_TEXT_BYTES, "bytes"))
-                .or(() -> wellFormed("offsets.text", offset.text()));
+                .or(() -> textOfOffset(offset.text()));
+    }
+
+    static Optional<Refusal> textOfOffset(String text) {
+        return range("offsets.text", Payload.utf8(text).size(), 0, MAX_TEXT_BYTES, "bytes")
+                .or(() -> wellFormed("offsets.text", text));
     }
 
     static Optional<Refusal> reset(GroupOffsets.Reset reset) {

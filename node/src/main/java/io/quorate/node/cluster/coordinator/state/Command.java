@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator.state;
 
+import io.quorate.node.api.OffsetApi;
 import io.quorate.raft.log.Payload;
 import java.util.List;
 
@@ -26,7 +27,9 @@ public sealed interface Command {
         TOUCH,
         CLASSIC_JOIN,
         CLASSIC_BEGIN,
-        CLASSIC_SYNC
+        CLASSIC_SYNC,
+        RESTATE_PART,
+        REPLACE
     }
 
     Kind kind();
@@ -54,6 +57,14 @@ public sealed interface Command {
         @Override
         public Kind kind() {
             return Kind.RESTATE;
+        }
+    }
+
+    /** Holds the first bytes of the next {@link Restate}, whose state is too large for one entry. */
+    record RestatePart(String group, Payload bytes) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.RESTATE_PART;
         }
     }
 
@@ -138,6 +149,17 @@ public sealed interface Command {
 
     /** @param generation presumed: that of the ownership in a managed group, otherwise that of the group */
     record NewOffset(long partition, long offset, long generation, String text) {}
+
+    /** Stores offsets by Kafka's rules: the last commit wins. Presumes that the sender's epoch entitles it. */
+    record Replace(String group, OffsetApi.Sender sender, List<LastOffset> offsets) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.REPLACE;
+        }
+    }
+
+    /** @param offset a negative one deletes the stored offset */
+    record LastOffset(long partition, long offset, int leaderEpoch, String text) {}
 
     /**
      * Stores offsets whatever they were.

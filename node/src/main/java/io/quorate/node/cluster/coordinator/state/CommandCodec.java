@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator.state;
 
+import io.quorate.node.api.OffsetApi;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.raft.log.Payload;
@@ -11,7 +12,8 @@ import java.util.List;
  * commands. A command is its group, its code, and the other components of its record in their order.
  */
 public final class CommandCodec {
-    private static final int VERSION = 1;
+    /** Only entries of this version have the codes from 19 on. The first one raises the limit of text for good. */
+    private static final int WIDE_VERSION = 2;
 
     private static final int JOIN = 1;
     private static final int LEAVE = 2;
@@ -31,19 +33,38 @@ public final class CommandCodec {
     private static final int RETAIN = 16;
     private static final int RESET_TOPICS = 17;
     private static final int DELETE_OFFSETS = 18;
+    private static final int RESTATE_PART = 19;
+    private static final int REPLACE = 20;
 
-    record Batch(boolean isTimeSure, List<Command> commands) {}
+    record Batch(boolean isWide, boolean isTimeSure, List<Command> commands) {}
 
     private CommandCodec() {}
 
     /**
      * Joins encoded commands to the payload of one entry.
      *
+     * @param isWide whether every replica reads version 2
      * @param isTimeSure whether expiry may count from the entry's timestamp
      */
-    public static Payload entry(boolean isTimeSure, List<Payload> commands) {
+    public static Payload entry(boolean isWide, boolean isTimeSure, List<Payload> commands) {
         FieldWriter out = new FieldWriter();
-        return out.number(VERSION).flag(isTimeSure).list(commands, out::fields).toPayload();
+        return writeVersion(out, isWide)
+                .flag(isTimeSure)
+                .list(commands, out::fields)
+                .toPayload();
+    }
+
+    static FieldWriter writeVersion(FieldWriter out, boolean isWide) {
+        return out.number(isWide ? WIDE_VERSION : 1);
+    }
+
+    /** Reads the version of an entry or a snapshot. */
+    static boolean readIsWide(FieldReader in) {
+        long version = in.number();
+        if (version != 1 && version != WIDE_VERSION) {
+            throw in.unreadable("version " + version);
+        }
+        return version == WIDE_VERSION;
     }
 
     public static Payload encode(Command command) {
@@ -64,6 +85,8 @@ public final class CommandCodec {
                         : writeProfile(out.number(REJOIN), join.member()).list(join.formerIds(), out::text);
             }
             case RESTATE -> out.number(RESTATE).bytes(((Command.Restate) command).state());
+            case RESTATE_PART -> out.number(RESTATE_PART).bytes(((Command.RestatePart) command).bytes());
+            case REPLACE -> writeReplace(out.number(REPLACE), (Command.Replace) command);
             case RETAIN -> {
                 Command.Retain retain = (Command.Retain) command;
                 yield out.number(RETAIN).list(retain.groups(), out::text).number(retain.retiredGeneration());
@@ -118,8 +141,7 @@ public final class CommandCodec {
 
     static Batch decode(Payload entry) {
         FieldReader in = new FieldReader(entry, "an entry of a coordinator");
-        in.expectVersion(VERSION);
-        Batch batch = new Batch(in.flag(), in.list(() -> readCommand(in)));
+        Batch batch = new Batch(readIsWide(in), in.flag(), in.list(() -> readCommand(in)));
         in.expectEnd();
         return batch;
     }
@@ -131,6 +153,8 @@ public final class CommandCodec {
             case JOIN -> new Command.Join(group, readProfile(in));
             case REJOIN -> new Command.Join(group, readProfile(in), in.list(in::text));
             case RESTATE -> new Command.Restate(group, in.bytes());
+            case RESTATE_PART -> new Command.RestatePart(group, in.bytes());
+            case REPLACE -> readReplace(group, in);
             case RETAIN -> new Command.Retain(in.list(in::text), in.number());
             case LEAVE -> new Command.Leave(group, in.text(), in.number(), in.constant(Command.Cause.values()));
             case ASSIGN ->
@@ -168,6 +192,23 @@ public final class CommandCodec {
 
     private static List<Command.NewOffset> readOffsets(FieldReader in) {
         return in.list(() -> new Command.NewOffset(in.number(), in.number(), in.number(), in.text()));
+    }
+
+    /** Epochs start at -1, and are stored plus one. */
+    private static FieldWriter writeReplace(FieldWriter out, Command.Replace replace) {
+        OffsetApi.Sender sender = replace.sender();
+        out.text(sender.memberId()).text(sender.instanceId()).number(sender.epoch() + 1);
+        return out.list(replace.offsets(), offset -> out.number(offset.partition())
+                .number(offset.offset())
+                .number(offset.leaderEpoch() + 1L)
+                .text(offset.text()));
+    }
+
+    private static Command readReplace(String group, FieldReader in) {
+        return new Command.Replace(
+                group,
+                new OffsetApi.Sender(in.text(), in.text(), in.number() - 1),
+                in.list(() -> new Command.LastOffset(in.number(), in.number(), (int) (in.number() - 1), in.text())));
     }
 
     static FieldWriter writeProfile(FieldWriter out, Member.Profile member) {

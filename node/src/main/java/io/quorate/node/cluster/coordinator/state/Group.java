@@ -3,6 +3,7 @@ package io.quorate.node.cluster.coordinator.state;
 
 import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.api.GroupOffsets.Committed;
+import io.quorate.node.api.OffsetApi;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -29,7 +30,12 @@ public final class Group {
     }
 
     /** A committed offset. Generation and sequence give its place among the commits of the partition. */
-    public record StoredOffset(long offset, String text, long timeMillis, long generation, long sequence) {
+    public record StoredOffset(
+            long offset, String text, long timeMillis, long generation, long sequence, int leaderEpoch) {
+        public StoredOffset(long offset, String text, long timeMillis, long generation, long sequence) {
+            this(offset, text, timeMillis, generation, sequence, OffsetApi.NO_EPOCH);
+        }
+
         public Committed committed() {
             return new Committed(offset, text, timeMillis);
         }
@@ -164,6 +170,10 @@ public final class Group {
     /** Drops the owner and the offset of a partition. */
     void forget(long partition) {
         free(partition);
+        dropOffset(partition);
+    }
+
+    void dropOffset(long partition) {
         uncount(offsets.remove(partition));
     }
 

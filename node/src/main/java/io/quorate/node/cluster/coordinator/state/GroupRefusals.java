@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.coordinator.state;
 
 import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 
@@ -92,6 +93,14 @@ public final class GroupRefusals {
                         group.name(),
                         "is in generation " + group.generation() + ", not " + presumed + "; get its offsets again")
                 .with("generation", group.generation());
+    }
+
+    static Refusal staleEpoch(Group group, OffsetApi.Sender sender) {
+        return of(
+                Reason.FENCED,
+                group.name(),
+                "is in generation " + group.generation() + ", and the epoch " + sender.epoch() + " of member "
+                        + sender.memberId() + " does not entitle it; get the member's present partitions");
     }
 
     static Refusal conflict(Group group, String difference) {

@@ -4,12 +4,14 @@ package io.quorate.node.cluster.coordinator.state;
 import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.node.replication.group.StateMachine;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -34,12 +36,18 @@ public final class GroupStateMachine implements StateMachine {
 
     private static final Result<Effect> RESTATED = new Result.Ok<>(new Effect(false, 0, List.of()));
 
+    /** Nodes take entries of a few MiB from each other, and a group can be larger. */
+    private static final int PART_BYTES = 1 << 20;
+
     private final Listener listener;
     private final SortedMap<String, Group> groups = new TreeMap<>();
     private Usage usage = new Usage();
 
     /** The highest generation of any deleted group. New groups start above it. */
     private long retiredGeneration;
+
+    /** The first bytes of the next restated group. A leader may fail before it sends the rest. */
+    private final List<Payload> parts = new ArrayList<>();
 
     public GroupStateMachine(Listener listener) {
         this.listener = listener;
@@ -66,11 +74,23 @@ public final class GroupStateMachine implements StateMachine {
         return newest;
     }
 
+    /** Whether the log has had an entry of version 2, so that every replica reads that version. */
+    public boolean isWide() {
+        return usage.isWide;
+    }
+
     /** Returns the commands that turn the state of any replica into the present one. */
     public List<Command> restatement() {
         List<Command> commands = new ArrayList<>();
         commands.add(new Command.Retain(List.copyOf(groups.keySet()), retiredGeneration));
-        groups.forEach((name, group) -> commands.add(new Command.Restate(name, SnapshotCodec.encodeGroup(group))));
+        groups.forEach((name, group) -> {
+            Payload rest = SnapshotCodec.encodeGroup(group, isWide());
+            while (isWide() && rest.size() > PART_BYTES) {
+                commands.add(new Command.RestatePart(name, Payload.wrap(rest.array(), rest.arrayOffset(), PART_BYTES)));
+                rest = Payload.wrap(rest.array(), rest.arrayOffset() + PART_BYTES, rest.size() - PART_BYTES);
+            }
+            commands.add(new Command.Restate(name, rest));
+        });
         return commands;
     }
 
@@ -78,6 +98,7 @@ public final class GroupStateMachine implements StateMachine {
     public void apply(LogEntry entry) {
         if (entry.type() == EntryType.COMMAND) {
             CommandCodec.Batch batch = CommandCodec.decode(entry.payload());
+            usage.isWide |= batch.isWide();
             List<Result<Effect>> results = new ArrayList<>(batch.commands().size());
             for (Command command : batch.commands()) {
                 results.add(apply(command, entry.timestampMillis(), batch.isTimeSure()));
@@ -94,6 +115,9 @@ public final class GroupStateMachine implements StateMachine {
             return retain(retain);
         } else if (command instanceof Command.Restate restate) {
             return restate(restate);
+        } else if (command instanceof Command.RestatePart part) {
+            parts.add(part.bytes());
+            return RESTATED;
         }
         Group group = groups.get(command.group());
         boolean isNew = group == null;
@@ -119,15 +143,24 @@ public final class GroupStateMachine implements StateMachine {
         retain.groups().forEach(surplus::remove);
         surplus.forEach(name -> group(name).ifPresent(this::drop));
         retiredGeneration = retain.retiredGeneration();
+        parts.clear();
         return RESTATED;
     }
 
     /** An equal group stays the same object, because the leader's sessions refer to it. */
     private Result<Effect> restate(Command.Restate restate) {
+        FieldWriter whole = new FieldWriter();
+        parts.forEach(whole::fields);
+        parts.clear();
+        Payload state = whole.fields(restate.state()).toPayload();
+        // The state may have the older version, so both are compared in the newer one.
+        Optional<Payload> stated = SnapshotCodec.decode(state, new Usage()).groups().stream()
+                .map(group -> SnapshotCodec.encodeGroup(group, true))
+                .findFirst();
         Optional<Group> present = group(restate.group());
-        if (!present.map(SnapshotCodec::encodeGroup).equals(Optional.of(restate.state()))) {
+        if (!present.map(group -> SnapshotCodec.encodeGroup(group, true)).equals(stated)) {
             present.ifPresent(this::drop);
-            SnapshotCodec.decode(restate.state(), usage).groups().forEach(group -> groups.put(group.name(), group));
+            SnapshotCodec.decode(state, usage).groups().forEach(group -> groups.put(group.name(), group));
         }
         return RESTATED;
     }
@@ -136,10 +169,15 @@ public final class GroupStateMachine implements StateMachine {
         if (command instanceof Command.Commit commit && !commit.member().isEmpty()) {
             return Optional.of(GroupRefusals.unknownMember(commit.group(), commit.member()));
         }
+        if (command instanceof Command.Replace replace && replace.sender().isMember()) {
+            return Optional.of(GroupRefusals.unknownMember(
+                    replace.group(), replace.sender().memberId()));
+        }
         boolean creates =
                 switch (command.kind()) {
-                    case JOIN, CLASSIC_JOIN, COMMIT, RESET -> true;
+                    case JOIN, CLASSIC_JOIN, COMMIT, REPLACE, RESET -> true;
                     case RESTATE,
+                            RESTATE_PART,
                             RETAIN,
                             LEAVE,
                             ASSIGN,
@@ -164,6 +202,7 @@ public final class GroupStateMachine implements StateMachine {
     private Result<Effect> change(Group group, Command command, long timeMillis) {
         return switch (command.kind()) {
             case COMMIT -> OffsetRules.commit(group, (Command.Commit) command, timeMillis);
+            case REPLACE -> OffsetRules.replace(group, (Command.Replace) command, timeMillis);
             case RESET -> OffsetRules.reset(group, (Command.Reset) command, timeMillis);
             case DELETE_OFFSETS -> OffsetRules.delete(group, (Command.DeleteOffsets) command);
             case JOIN -> {
@@ -191,7 +230,7 @@ public final class GroupStateMachine implements StateMachine {
             }
             // A Touch changes only the time of use.
             case TOUCH -> Effect.unchanged(group);
-            case RETAIN, RESTATE -> throw new IllegalStateException(command.kind() + " needs no group");
+            case RETAIN, RESTATE, RESTATE_PART -> throw new IllegalStateException(command.kind() + " needs no group");
         };
     }
 
@@ -241,7 +280,10 @@ public final class GroupStateMachine implements StateMachine {
     @Override
     public Frozen freeze() {
         SnapshotCodec.State state = new SnapshotCodec.State(
-                retiredGeneration, groups.values().stream().map(Group::copy).toList());
+                isWide(),
+                retiredGeneration,
+                groups.values().stream().map(Group::copy).toList(),
+                List.copyOf(parts));
         return () -> SnapshotCodec.encode(state);
     }
 
@@ -251,6 +293,9 @@ public final class GroupStateMachine implements StateMachine {
         usage = new Usage();
         SnapshotCodec.State state = SnapshotCodec.decode(snapshot.state(), usage);
         retiredGeneration = state.retiredGeneration();
+        usage.isWide = state.isWide();
+        parts.clear();
+        parts.addAll(state.parts());
         state.groups().forEach(group -> groups.put(group.name(), group));
     }
 }

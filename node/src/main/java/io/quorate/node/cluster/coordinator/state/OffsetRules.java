@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Applies commits, resets and deletions of offsets, for groups of both kinds. A command changes all its offsets or none. */
@@ -29,6 +31,33 @@ final class OffsetRules {
         }
         store(group, newer, commit.sequence(), timeMillis);
         return new Result.Ok<>(new Effect(false, group.generation, stored(group, commit.offsets())));
+    }
+
+    static Result<Effect> replace(Group group, Command.Replace replace, long timeMillis) {
+        // A request may name a partition twice. Only the last offset counts, also for the limits.
+        SortedMap<Long, Command.LastOffset> last = new TreeMap<>();
+        replace.offsets().forEach(offset -> last.put(offset.partition(), offset));
+        List<NewOffset> stored = last.values().stream()
+                .filter(offset -> offset.offset() >= 0)
+                .map(offset -> new NewOffset(offset.partition(), offset.offset(), 0, offset.text()))
+                .toList();
+        Optional<Refusal> refusal = (replace.sender().isMember()
+                        ? EpochRules.whyNoCommit(group, replace.sender(), last.keySet())
+                        : whyNotWithoutMember(group, List.of()))
+                .or(() -> whyFull(group, stored));
+        if (refusal.isPresent()) {
+            return new Result.Refused<>(refusal.get());
+        }
+        last.forEach((partition, offset) -> {
+            if (offset.offset() < 0) {
+                group.dropOffset(partition);
+            } else {
+                group.put(
+                        partition,
+                        new StoredOffset(offset.offset(), offset.text(), timeMillis, 0, 0, offset.leaderEpoch()));
+            }
+        });
+        return Effect.unchanged(group);
     }
 
     static Result<Effect> reset(Group group, Command.Reset reset, long timeMillis) {

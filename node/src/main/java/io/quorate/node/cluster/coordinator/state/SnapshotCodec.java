@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.coordinator.state;
 
 import io.quorate.node.api.GroupDescription.Kind;
+import io.quorate.node.api.OffsetApi;
 import io.quorate.node.cluster.coordinator.state.Group.Ownership;
 import io.quorate.node.cluster.coordinator.state.Group.StoredOffset;
 import io.quorate.node.replication.group.FieldReader;
@@ -14,22 +15,25 @@ import java.util.List;
  * All lists are sorted, so equal states have equal bytes.
  */
 final class SnapshotCodec {
-    private static final int VERSION = 1;
-
-    record State(long retiredGeneration, List<Group> groups) {}
+    /**
+     * @param isWide whether the version is 2, which has further fields
+     * @param parts the first bytes of a restatement that has not ended
+     */
+    record State(boolean isWide, long retiredGeneration, List<Group> groups, List<Payload> parts) {}
 
     private SnapshotCodec() {}
 
     static Payload encode(State state) {
-        FieldWriter out = new FieldWriter().number(VERSION).number(state.retiredGeneration());
-        return out.list(state.groups(), group -> write(out, group)).toPayload();
+        FieldWriter out = CommandCodec.writeVersion(new FieldWriter(), state.isWide());
+        out.number(state.retiredGeneration()).list(state.groups(), group -> write(out, group, state.isWide()));
+        return (state.isWide() ? out.list(state.parts(), out::bytes) : out).toPayload();
     }
 
-    static Payload encodeGroup(Group group) {
-        return encode(new State(0, List.of(group)));
+    static Payload encodeGroup(Group group, boolean isWide) {
+        return encode(new State(isWide, 0, List.of(group), List.of()));
     }
 
-    private static void write(FieldWriter out, Group group) {
+    private static void write(FieldWriter out, Group group, boolean isWide) {
         out.text(group.name())
                 .number(group.generation)
                 .flag(group.kind == Kind.CLASSIC)
@@ -55,19 +59,26 @@ final class SnapshotCodec {
             StoredOffset offset = entry.getValue();
             out.number(entry.getKey()).number(offset.offset()).text(offset.text());
             out.number(offset.timeMillis()).number(offset.generation()).number(offset.sequence());
+            if (isWide) {
+                out.number(offset.leaderEpoch() + 1L);
+            }
         });
     }
 
     /** @param usage counts the decoded groups */
     static State decode(Payload snapshot, Usage usage) {
         FieldReader in = new FieldReader(snapshot, "the snapshot of a coordinator");
-        in.expectVersion(VERSION);
-        State state = new State(in.number(), in.list(() -> readGroup(in, usage)));
+        boolean isWide = CommandCodec.readIsWide(in);
+        State state = new State(
+                isWide,
+                in.number(),
+                in.list(() -> readGroup(in, usage, isWide)),
+                isWide ? in.list(in::bytes) : List.of());
         in.expectEnd();
         return state;
     }
 
-    private static Group readGroup(FieldReader in, Usage usage) {
+    private static Group readGroup(FieldReader in, Usage usage, boolean isWide) {
         Group group = new Group(in.text(), in.number(), usage);
         group.kind = in.flag() ? Kind.CLASSIC : Kind.MANAGED;
         group.usedMillis = in.number();
@@ -78,7 +89,14 @@ final class SnapshotCodec {
                 readMemberId(in, group), new Round.Seat(CommandCodec.readProtocols(in), in.flag(), in.bytes())));
         in.each(() -> group.put(in.number(), new Ownership(readMemberId(in, group), in.number(), in.number())));
         in.each(() -> group.put(
-                in.number(), new StoredOffset(in.number(), in.text(), in.number(), in.number(), in.number())));
+                in.number(),
+                new StoredOffset(
+                        in.number(),
+                        in.text(),
+                        in.number(),
+                        in.number(),
+                        in.number(),
+                        isWide ? (int) (in.number() - 1) : OffsetApi.NO_EPOCH)));
         return group;
     }
 

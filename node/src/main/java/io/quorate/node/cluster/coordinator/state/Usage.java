@@ -14,10 +14,16 @@ public final class Usage {
     public static final int MAX_MEMBERS_OF_GROUP = 1_000;
     public static final int MAX_OFFSETS = 16_000;
     public static final int MAX_OWNERS = 16_000;
-    public static final int MAX_TEXT_BYTES = 2 << 20;
+    public static final int MAX_TEXT_BYTES = 8 << 20;
+
+    /** The limit until the log has an entry of version 2. */
+    static final int NARROW_TEXT_BYTES = 2 << 20;
 
     /** The memory of a string or an array without its contents. */
     static final int OBJECT_BYTES = 48;
+
+    /** Whether the log has had an entry of version 2. */
+    boolean isWide;
 
     int members;
     int offsets;
@@ -51,7 +57,7 @@ public final class Usage {
     }
 
     Optional<Refusal> whyNoText(Group group, long moreBytes) {
-        return exceeds(group, "bytes of text", textBytes + moreBytes, MAX_TEXT_BYTES);
+        return exceeds(group, "bytes of text", textBytes + moreBytes, isWide ? MAX_TEXT_BYTES : NARROW_TEXT_BYTES);
     }
 
     private static Optional<Refusal> exceeds(Group group, String things, long wanted, int limit) {

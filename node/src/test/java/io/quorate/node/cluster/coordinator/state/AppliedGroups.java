@@ -40,8 +40,12 @@ final class AppliedGroups {
     }
 
     static Payload entryOf(List<Command> commands) {
+        return entryOf(false, commands);
+    }
+
+    static Payload entryOf(boolean isWide, List<Command> commands) {
         return CommandCodec.entry(
-                true, commands.stream().map(CommandCodec::encode).toList());
+                isWide, true, commands.stream().map(CommandCodec::encode).toList());
     }
 
     List<Result<Effect>> apply(Payload entry) {
@@ -51,6 +55,12 @@ final class AppliedGroups {
             restore(snapshot());
         }
         return results;
+    }
+
+    /** Applies the first entry of version 2. */
+    AppliedGroups widen() {
+        apply(entryOf(true, List.of()));
+        return this;
     }
 
     Effect accepts(Command command) {

@@ -6,7 +6,9 @@ import static io.quorate.node.cluster.coordinator.state.AppliedGroups.entryOf;
 import static io.quorate.node.cluster.coordinator.state.AppliedGroups.profile;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.OffsetApi.Sender;
 import io.quorate.node.cluster.coordinator.state.Command.Cause;
 import io.quorate.node.cluster.coordinator.state.Command.Grant;
 import io.quorate.node.cluster.coordinator.state.Command.NewOffset;
@@ -18,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -97,6 +100,42 @@ class StoredGroupsTest {
     }
 
     @Test
+    @DisplayName("of version 2 keep the bytes of a commit that replaces, and of an unfinished restatement")
+    void versionTwo() {
+        List<Command> commands = List.of(
+                new Command.Replace("g", Sender.NO_MEMBER, List.of(new Command.LastOffset(1, 2, 3, "t"))),
+                new Command.RestatePart("g", Payload.utf8("p")));
+        Payload entry = Payload.wrap(HexFormat.of().parseHex("020102" + "016714000000010102040174" + "0167130170"));
+
+        assertEquals(entry, entryOf(true, commands));
+        assertEquals(commands, CommandCodec.decode(entry).commands());
+        state.apply(entry);
+        Payload snapshot = state.snapshot();
+        state.restore(snapshot);
+        assertEquals(snapshot, state.snapshot());
+        assertTrue(HexFormat.of().formatHex(snapshot.toByteArray()).matches("02.*000004010170"));
+    }
+
+    @Test
+    @DisplayName("restate a large group in small entries, and keep the group if the leader fails between them")
+    void restatedInParts() {
+        List<NewOffset> offsets = LongStream.rangeClosed(1, 600)
+                .mapToObj(partition -> new NewOffset(partition, 1, 0, "x".repeat(4_096)))
+                .toList();
+        state.widen().accepts(new Command.Reset(GROUP, offsets));
+        List<Command> commands = state.restatement();
+        AppliedGroups other = new AppliedGroups(true).widen();
+        other.accepts(AppliedGroups.commit("", 0, 7, 70, 0));
+
+        commands.subList(0, 2).forEach(other::accepts);
+        assertEquals(70, other.group().offsets().get(7L).offset());
+        commands.forEach(other::accepts);
+
+        assertEquals(state.snapshot(), other.snapshot());
+        commands.forEach(command -> assertTrue(CommandCodec.encode(command).size() < 1_100_000));
+    }
+
+    @Test
     @DisplayName("are refused as a whole if they are cut off or of a newer version")
     void unreadable() {
         Payload empty = state.snapshot();
@@ -105,12 +144,12 @@ class StoredGroupsTest {
             Payload cut = Payload.wrap(entry, 0, size);
             assertThrows(UnreadableLogException.class, () -> state.apply(cut));
         }
-        entry[0]++;
+        entry[0] = 3;
         assertThrows(UnreadableLogException.class, () -> state.apply(Payload.wrap(entry)));
         assertEquals(empty, state.snapshot());
 
         byte[] snapshot = empty.toByteArray();
-        snapshot[0]++;
+        snapshot[0] = 3;
         assertThrows(UnreadableLogException.class, () -> state.restore(Payload.wrap(snapshot)));
     }
 

@@ -77,15 +77,25 @@ class UsageTest {
     void text() {
         String text = "x".repeat(4_096);
         state.accepts(offsets(GROUP, 500, text));
-        assertLimit(Usage.MAX_TEXT_BYTES, offsets("other", 10, text));
+        assertLimit(Usage.NARROW_TEXT_BYTES, offsets("other", 10, text));
 
         state.accepts(offsets(GROUP, 10, ""));
         state.accepts(offsets("other", 10, text));
     }
 
     @Test
+    @DisplayName("take 8 MiB of text from the first entry of version 2 on, also after a restart")
+    void wideText() {
+        String text = "x".repeat(4_096);
+        state.widen().restore(state.snapshot());
+
+        state.accepts(offsets(GROUP, 2_020, text));
+        assertLimit(Usage.MAX_TEXT_BYTES, offsets("other", 10, text));
+    }
+
+    @Test
     @EnabledIfSystemProperty(named = "groups.memory", matches = "true", disabledReason = "a measurement")
-    @DisplayName("keep the state within 10 MB of heap when all are reached")
+    @DisplayName("keep the state within 16 MB of heap when all are reached")
     void memory() {
         long before = heapBytes();
         fill();
@@ -93,10 +103,11 @@ class UsageTest {
 
         System.out.println(
                 "bytes: heap " + heap + ", snapshot " + state.snapshot().size());
-        assertTrue(heap < 10_000_000, () -> heap + " bytes");
+        assertTrue(heap < 16_000_000, () -> heap + " bytes");
     }
 
     private void fill() {
+        state.widen();
         long textBytes = Usage.MAX_TEXT_BYTES;
         for (int i = 0; i < Usage.MAX_MEMBERS; i++) {
             Member.Profile member = profile(new UUID(0, i).toString(), "");

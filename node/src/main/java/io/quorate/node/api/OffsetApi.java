@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.api;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * The offsets of consumer groups by Kafka's rules: the last commit wins, and a member shows one epoch for all its
+ * partitions. A node that does not coordinate the group refuses as NOT_LEADER. Event loop only.
+ */
+public interface OffsetApi {
+    /** Stands for the epoch of a client that is no member, and for a leader epoch that is not known. */
+    int NO_EPOCH = -1;
+
+    /**
+     * The sender of a request.
+     *
+     * @param instanceId empty unless the member is static
+     * @param epoch the group's generation that the member was last told; negative without a member
+     */
+    record Sender(String memberId, String instanceId, long epoch) {
+        public static final Sender NO_MEMBER = new Sender("", "", NO_EPOCH);
+
+        public boolean isMember() {
+            return epoch >= 0;
+        }
+    }
+
+    /**
+     * @param offset the next offset to read; a commit of a negative one deletes the stored offset
+     * @param leaderEpoch the partition's generation at the last record that was read, or {@link #NO_EPOCH}
+     */
+    record Offset(TopicPartition partition, long offset, int leaderEpoch, String text) {}
+
+    /**
+     * Stores offsets whatever they were. Answers for each, in order, with the reason why it alone was left out. A
+     * refusal of the sender stores none: FENCED means that its epoch does not entitle it.
+     */
+    void replace(String group, Sender sender, List<Offset> offsets, Consumer<Result<List<Optional<Refusal>>>> answer);
+
+    /**
+     * Answers with the offsets of the group, among them every acknowledged commit; with none if there is no such group.
+     * It checks the sender only if that is a member.
+     *
+     * @param topics selects the topics
+     */
+    void fetch(String group, Sender sender, Predicate<String> topics, Consumer<Result<List<Offset>>> answer);
+
+    /** Deletes the offsets in some partitions of a topic that no member reads. Answers whether there were any. */
+    void delete(String group, String topic, List<Integer> partitions, Consumer<Result<Boolean>> answer);
+}

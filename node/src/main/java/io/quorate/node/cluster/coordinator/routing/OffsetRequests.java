@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator.routing;
+
+import static io.quorate.node.cluster.coordinator.routing.GroupRequests.ITEM_BYTES;
+import static io.quorate.node.cluster.coordinator.routing.GroupRequests.QUERY_BYTES;
+import static io.quorate.node.cluster.coordinator.routing.GroupRequests.REQUEST_BYTES;
+
+import io.quorate.node.api.OffsetApi;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.coordinator.Coordinator;
+import io.quorate.node.cluster.coordinator.TopicCatalog;
+import io.quorate.node.cluster.coordinator.state.Command;
+import io.quorate.node.cluster.coordinator.state.Effect;
+import io.quorate.node.cluster.metadata.TopicName;
+import io.quorate.node.feature.Feature;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/** Checks the requests of {@link OffsetApi}, and takes them to the coordinator. Event loop only. */
+final class OffsetRequests implements OffsetApi {
+    private final GroupRequests requests;
+    private final Coordinators coordinators;
+    private final TopicCatalog catalog;
+
+    OffsetRequests(GroupRequests requests, Coordinators coordinators, TopicCatalog catalog) {
+        this.requests = requests;
+        this.coordinators = coordinators;
+        this.catalog = catalog;
+    }
+
+    @Override
+    public void replace(
+            String group, Sender sender, List<Offset> offsets, Consumer<Result<List<Optional<Refusal>>>> answer) {
+        BiConsumer<Coordinator, Consumer<Result<List<Optional<Refusal>>>>> step = (coordinator, done) -> coordinators
+                .require(Feature.KAFKA_GROUPS, "the commits of Kafka's clients")
+                .orRefuse(done, on -> replace(coordinator, group, sender, offsets, done));
+        // Members commit without the metadata leader, unless they name a partition that this node does not know.
+        boolean isKnown = sender.isMember()
+                && offsets.stream().allMatch(offset -> catalog.resolve(offset.partition()) instanceof Result.Ok<?>);
+        long textBytes = RequestChecks.textBytes(offsets.stream().map(Offset::text));
+        requests.serve(
+                RequestChecks.group(group)
+                        .or(() -> RequestChecks.sender(sender))
+                        .or(() -> RequestChecks.commitSize(offsets.size(), textBytes)),
+                REQUEST_BYTES + (long) ITEM_BYTES * offsets.size() + 3 * textBytes,
+                answer,
+                isKnown ? requests.atCoordinator(group, true, step) : requests.withCurrentTopics(group, true, step));
+    }
+
+    private void replace(
+            Coordinator coordinator,
+            String group,
+            Sender sender,
+            List<Offset> offsets,
+            Consumer<Result<List<Optional<Refusal>>>> answer) {
+        List<Command.LastOffset> valid = new ArrayList<>();
+        List<Optional<Refusal>> verdicts = new ArrayList<>();
+        for (Offset offset : offsets) {
+            resolve(offset)
+                    .ifOkOrElse(
+                            resolved -> {
+                                valid.add(resolved);
+                                verdicts.add(Optional.empty());
+                            },
+                            refusal -> verdicts.add(Optional.of(refusal)));
+        }
+        if (valid.isEmpty()) {
+            answer.accept(new Result.Ok<>(verdicts));
+        } else {
+            coordinator.submit(
+                    new Command.Replace(group, sender.isMember() ? sender : Sender.NO_MEMBER, valid),
+                    result -> answer.accept(result.map(stored -> verdicts)));
+        }
+    }
+
+    private Result<Command.LastOffset> resolve(Offset offset) {
+        Optional<Refusal> invalid =
+                TopicName.check(offset.partition().topic()).or(() -> RequestChecks.textOfOffset(offset.text()));
+        return invalid.isPresent()
+                ? new Result.Refused<>(invalid.get())
+                : catalog.resolve(offset.partition())
+                        .map(partition -> new Command.LastOffset(
+                                partition.groupId(),
+                                offset.offset(),
+                                Math.max(NO_EPOCH, offset.leaderEpoch()),
+                                offset.text()));
+    }
+
+    @Override
+    public void fetch(String group, Sender sender, Predicate<String> topics, Consumer<Result<List<Offset>>> answer) {
+        Attempts.Step<List<Offset>> step = requests.withCurrentTopics(group, false, (coordinator, done) -> {
+            coordinator.noteFetch(group);
+            coordinator.fetch(group, sender, topics, done);
+        });
+        requests.serve(
+                RequestChecks.group(group).or(() -> RequestChecks.sender(sender)),
+                QUERY_BYTES,
+                answer,
+                done -> step.run(result ->
+                        done.accept(result.isRefusedAs(Reason.UNKNOWN_GROUP) ? new Result.Ok<>(List.of()) : result)));
+    }
+
+    @Override
+    public void delete(String group, String topic, List<Integer> partitions, Consumer<Result<Boolean>> answer) {
+        Attempts.Step<Boolean> step = requests.withCurrentTopics(group, false, (coordinator, done) -> coordinators
+                .require(Feature.OFFSETS_BY_TOPIC, "deletions of a topic's offsets")
+                .flatMap(on -> catalog.resolve(new TopicPartition(topic, 0)))
+                .orRefuse(
+                        done,
+                        known -> coordinator.submit(
+                                deletion(group, topic, partitions),
+                                result -> done.accept(result.map(Effect::changed)))));
+        requests.serve(RequestChecks.group(group).or(() -> TopicName.check(topic)), QUERY_BYTES, answer, step);
+    }
+
+    /** A partition that does not exist has no offset to delete. */
+    private Command deletion(String group, String topic, List<Integer> partitions) {
+        List<TopicPartition> all = catalog.partitionsOf(topic);
+        List<Long> ids = partitions.stream()
+                .filter(number -> number >= 0 && number < all.size())
+                .distinct()
+                .map(number -> all.get(number).groupId())
+                .toList();
+        return new Command.DeleteOffsets(group, 0, List.of(topic), ids);
+    }
+}
