@@ -23,6 +23,7 @@
     <module>client</module>
     <module>node</module>
     <module>simulator</module>
+    <module>kafka</module>
     <module>cli</module>
     <module>testkit</module>
     <module>examples</module>
@@ -101,6 +102,8 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <prometheus.version>1.9.0</prometheus.version>
+    <!-- The module kafka uses classes that Kafka calls internal, so any other version may need changes there. -->
+    <kafka.version>4.4.0</kafka.version>
     <jetty.version>12.1.15</jetty.version>
     <!-- Tests only: checks the OpenAPI description. Its parts name different versions of Jackson and SnakeYAML. -->
     <swagger-parser.version>2.1.49</swagger-parser.version>
@@ -290,6 +293,11 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
+        <artifactId>quorate-kafka</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
         <artifactId>quorate-cli</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -316,8 +324,12 @@
       <dependency>
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-clients</artifactId>
-        <!-- The version of the broker in benchmarks/kafka/pom.xml. -->
-        <version>4.3.1</version>
+        <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.re2j</groupId>
+        <artifactId>re2j</artifactId>
+        <version>1.8</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

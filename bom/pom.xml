@@ -44,7 +44,12 @@
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <!-- The test kit needs it. Its classes are no API. -->
+        <!-- The test kit needs these two. Their classes are no API. -->
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-kafka</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-node</artifactId>
         <version>${project.version}</version>

@@ -20,6 +20,11 @@
       <artifactId>quorate-node</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-kafka</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
       <!-- The application brings its own JUnit, or uses TestCluster without one. -->
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>

@@ -91,6 +91,11 @@ public final class TestCluster implements AutoCloseable {
         return nodes.stream().map(TestNode::address).collect(Collectors.joining(",", "quorate://", ""));
     }
 
+    /** The addresses of all nodes for Kafka's clients, as their {@code bootstrap.servers} takes them. */
+    public String kafkaAddress() {
+        return nodes.stream().map(TestNode::kafkaAddress).collect(Collectors.joining(","));
+    }
+
     /** A client with the default configuration. It is always the same one, and the cluster closes it. */
     public synchronized QuorateClient client() {
         checkUsable();
@@ -203,7 +208,7 @@ public final class TestCluster implements AutoCloseable {
     private void startNodes() throws IOException {
         for (int id = 1; id <= config.nodes; id++) {
             Optional<Relay> http = config.http ? Optional.of(relay(id, "http")) : Optional.empty();
-            nodes.add(new TestNode(this, id, relay(id, "clients"), relay(id, "peers"), http));
+            nodes.add(new TestNode(this, id, relay(id, "clients"), relay(id, "peers"), relay(id, "kafka"), http));
         }
         nodes.forEach(TestNode::start);
         awaitReady();
@@ -228,6 +233,7 @@ public final class TestCluster implements AutoCloseable {
         settings.add("node.id=" + node.id());
         settings.add("data.dir=" + directory.resolve("node-" + node.id()));
         settings.add("client.listen=" + node.address());
+        settings.add("kafka.listen=" + node.kafkaAddress());
         node.httpAddress().ifPresent(address -> settings.add("http.listen=" + address));
         return ServerOptions.of(NodeConfigLoader.load(Optional.empty(), Map.of(), settings), error -> fatal = error)
                 .onAnyPorts();
@@ -248,6 +254,7 @@ public final class TestCluster implements AutoCloseable {
                 .filter(peer -> nodes.stream().anyMatch(node -> node.id() == peer.nodeId() && node.takesPart()))
                 .allMatch(peer -> peer.up()
                         && !peer.clientAddress().isEmpty()
+                        && !peer.kafkaAddress().isEmpty()
                         && peer.featureLevel().orElse(0) <= view.featureLevel());
     }
 

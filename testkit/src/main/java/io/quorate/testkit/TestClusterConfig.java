@@ -26,6 +26,8 @@ public final class TestClusterConfig {
             "client.listen",
             "client.advertise",
             "peer.listen",
+            "kafka.listen",
+            "kafka.advertise",
             "http.listen",
             "metrics.listen");
 

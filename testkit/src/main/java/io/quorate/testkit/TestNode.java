@@ -25,6 +25,7 @@ public final class TestNode {
     private final int id;
     private final Relay clients;
     private final Relay peers;
+    private final Relay kafka;
     private final Optional<Relay> http;
 
     /** Null while the node is down. */
@@ -36,11 +37,12 @@ public final class TestNode {
     /** The peers that the present run ignores. */
     private SortedSet<NodeId> cutPeers = new TreeSet<>();
 
-    TestNode(TestCluster cluster, int id, Relay clients, Relay peers, Optional<Relay> http) {
+    TestNode(TestCluster cluster, int id, Relay clients, Relay peers, Relay kafka, Optional<Relay> http) {
         this.cluster = cluster;
         this.id = id;
         this.clients = clients;
         this.peers = peers;
+        this.kafka = kafka;
         this.http = http;
     }
 
@@ -52,6 +54,11 @@ public final class TestNode {
     /** The address for gRPC clients, as host:port. */
     public String address() {
         return clients.address();
+    }
+
+    /** The address for Kafka's clients, as host:port. */
+    public String kafkaAddress() {
+        return kafka.address();
     }
 
     /** The address for HTTP clients, as {@code http://host:port}, or with {@code https} in a secured cluster. */
@@ -146,6 +153,7 @@ public final class TestNode {
     public synchronized void dropConnections() {
         running();
         clients.forget();
+        kafka.forget();
         http.ifPresent(Relay::forget);
     }
 
@@ -181,6 +189,7 @@ public final class TestNode {
         setIsolation();
         peers.leadTo(started.server().peerPort());
         clients.leadTo(started.server().clientPort());
+        kafka.leadTo(started.server().kafkaPort().orElseThrow());
         http.ifPresent(relay -> relay.leadTo(started.server().httpPort().orElseThrow()));
     }
 
@@ -233,11 +242,12 @@ public final class TestNode {
         Flow forClients = paused ? Flow.NONE : muted ? Flow.TO_NODE_ONLY : Flow.BOTH_WAYS;
         peers.allow(paused ? Flow.NONE : Flow.BOTH_WAYS);
         clients.allow(forClients);
+        kafka.allow(forClients);
         http.ifPresent(relay -> relay.allow(forClients));
     }
 
     private Stream<Relay> relays() {
-        return Stream.concat(http.stream(), Stream.of(clients, peers));
+        return Stream.concat(http.stream(), Stream.of(clients, kafka, peers));
     }
 
     private synchronized NodeRun running() {

@@ -227,6 +227,16 @@ public final class ConfigKeys {
             "Time between the starts of two scrub passes, unless a pass takes longer. The first pass"
                     + " begins a minute after the node starts.");
 
+    static final ConfigKey<HostPort> KAFKA_LISTEN = derived(
+            "kafka.listen",
+            hostPort(),
+            "Where this node accepts [Kafka's clients](kafka.md). It follows `tls.mode`. Default: nowhere.");
+    static final ConfigKey<HostPort> KAFKA_ADVERTISE = derived(
+            "kafka.advertise",
+            hostPort(),
+            "The address that this node gives to Kafka's clients. Default: `kafka.listen`; if that is a wildcard, its "
+                    + "port with the host of `client.advertise`.");
+
     static final ConfigKey<HostPort> HTTP_LISTEN = derived(
             "http.listen",
             hostPort(),
@@ -338,6 +348,8 @@ public final class ConfigKeys {
             EVENTS_MAX_BYTES,
             SCRUB_BYTES_PER_SECOND,
             SCRUB_INTERVAL_MS,
+            KAFKA_LISTEN,
+            KAFKA_ADVERTISE,
             HTTP_LISTEN,
             HTTP_ALLOWED_HOSTS,
             HTTP_ALLOWED_ORIGINS,

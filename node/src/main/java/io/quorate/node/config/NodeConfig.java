@@ -30,6 +30,7 @@ import java.util.TreeMap;
  * @param tls            empty if TLS is off
  * @param adminFile      the file with the password of the first administrator
  * @param maxConnections limit of the connections at the client port
+ * @param kafkaListen    the address on which the node accepts Kafka's clients; empty if that port is off
  */
 public record NodeConfig(
         NodeSettings settings,
@@ -43,7 +44,8 @@ public record NodeConfig(
         Optional<TlsConfig> tls,
         Optional<Path> adminFile,
         int maxConnections,
-        AuthConfig auth) {
+        AuthConfig auth,
+        Optional<HostPort> kafkaListen) {
     public static final int DEFAULT_MAX_CONNECTIONS = 4_000;
     public static final int DEFAULT_HTTP_MAX_CONNECTIONS = 1_000;
 
@@ -76,7 +78,8 @@ public record NodeConfig(
                 TlsConfig.of(config),
                 config.find(ConfigKeys.ADMIN_FILE),
                 config.get(ConfigKeys.MAX_CONNECTIONS),
-                AuthConfig.of(config));
+                AuthConfig.of(config),
+                config.find(ConfigKeys.KAFKA_LISTEN));
     }
 
     public String clusterId() {
@@ -92,22 +95,32 @@ public record NodeConfig(
         config.get(ConfigKeys.CLUSTER_NODES).forEach((node, address) -> peerAddresses.put(node, address.toString()));
         HostPort advertised = config.find(ConfigKeys.CLIENT_ADVERTISE).orElse(config.get(ConfigKeys.CLIENT_LISTEN));
         return new NodeSettings(
-                config.get(ConfigKeys.CLUSTER_ID),
-                new NodeId(config.get(ConfigKeys.NODE_ID)),
-                peerAddresses,
-                advertised.toString(),
-                config.get(ConfigKeys.TICK_MS),
-                raft(config),
-                logStore(config),
-                disk(config),
-                config.get(ConfigKeys.RETENTION_CHECK_INTERVAL_MS),
-                Math.toIntExact(config.get(ConfigKeys.MAX_BATCH_BYTES)),
-                config.get(ConfigKeys.MAX_INFLIGHT_BYTES),
-                config.get(ConfigKeys.MAX_TAIL_BYTES),
-                config.get(ConfigKeys.EVENTS_MAX_BYTES),
-                new ScrubSettings(
-                        config.get(ConfigKeys.SCRUB_BYTES_PER_SECOND), config.get(ConfigKeys.SCRUB_INTERVAL_MS)),
-                config.get(ConfigKeys.JOIN));
+                        config.get(ConfigKeys.CLUSTER_ID),
+                        new NodeId(config.get(ConfigKeys.NODE_ID)),
+                        peerAddresses,
+                        advertised.toString(),
+                        config.get(ConfigKeys.TICK_MS),
+                        raft(config),
+                        logStore(config),
+                        disk(config),
+                        config.get(ConfigKeys.RETENTION_CHECK_INTERVAL_MS),
+                        Math.toIntExact(config.get(ConfigKeys.MAX_BATCH_BYTES)),
+                        config.get(ConfigKeys.MAX_INFLIGHT_BYTES),
+                        config.get(ConfigKeys.MAX_TAIL_BYTES),
+                        config.get(ConfigKeys.EVENTS_MAX_BYTES),
+                        new ScrubSettings(
+                                config.get(ConfigKeys.SCRUB_BYTES_PER_SECOND),
+                                config.get(ConfigKeys.SCRUB_INTERVAL_MS)),
+                        config.get(ConfigKeys.JOIN))
+                .withKafkaAddress(kafkaAddress(config, advertised));
+    }
+
+    private static String kafkaAddress(EffectiveConfig config, HostPort clientAddress) {
+        return config.find(ConfigKeys.KAFKA_LISTEN)
+                .map(listen -> config.find(ConfigKeys.KAFKA_ADVERTISE)
+                        .orElse(listen.isWildcard() ? new HostPort(clientAddress.host(), listen.port()) : listen)
+                        .toString())
+                .orElse("");
     }
 
     private static List<String> missing(EffectiveConfig config) {
@@ -136,6 +149,14 @@ public record NodeConfig(
         } else if (advertise.isPresent() && advertise.get().isWildcard()) {
             problems.add(config.describe(ConfigKeys.CLIENT_ADVERTISE) + ": clients cannot connect to a wildcard");
         }
+        config.find(ConfigKeys.KAFKA_ADVERTISE).ifPresent(kafka -> {
+            if (kafka.isWildcard()) {
+                problems.add(config.describe(ConfigKeys.KAFKA_ADVERTISE) + ": clients cannot connect to a wildcard");
+            } else if (config.find(ConfigKeys.KAFKA_LISTEN).isEmpty()) {
+                problems.add(config.describe(ConfigKeys.KAFKA_ADVERTISE) + ": the node does not listen there; set "
+                        + ConfigKeys.KAFKA_LISTEN.name() + " too");
+            }
+        });
         int heartbeat = config.get(ConfigKeys.HEARTBEAT_TICKS);
         if (config.get(ConfigKeys.ELECTION_TIMEOUT_TICKS) < 2 * heartbeat) {
             problems.add(config.describe(ConfigKeys.ELECTION_TIMEOUT_TICKS) + ": must be at least twice "

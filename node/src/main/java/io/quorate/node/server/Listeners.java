@@ -125,15 +125,19 @@ final class Listeners {
         try {
             return builder.build().start();
         } catch (IOException failure) {
-            String where = address.getHostString() + ":" + address.getPort();
-            String why = hasCause(failure, BindException.class)
-                    ? "the port is in use or the address is not one of this machine"
-                    : String.valueOf(failure.getMessage());
-            throw new ServerStartException(
-                    "cannot listen on " + where + " for " + whom + ": " + why
-                            + "; stop the process that uses it or configure another address",
-                    failure);
+            throw cannotListen(address, whom, failure);
         }
+    }
+
+    static ServerStartException cannotListen(InetSocketAddress address, String whom, Throwable failure) {
+        String where = address.getHostString() + ":" + address.getPort();
+        String why = hasCause(failure, BindException.class)
+                ? "the port is in use or the address is not one of this machine"
+                : String.valueOf(failure.getMessage());
+        return new ServerStartException(
+                "cannot listen on " + where + " for " + whom + ": " + why
+                        + "; stop the process that uses it or configure another address",
+                failure);
     }
 
     private static boolean hasCause(Throwable failure, Class<? extends Throwable> type) {

@@ -13,6 +13,7 @@ import io.quorate.node.cluster.security.FirstAdministrator;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.door.Door;
 import io.quorate.node.protocol.peer.GrpcTransport;
+import io.quorate.node.protocol.port.Protocol;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.ClusterGrpcService;
 import io.quorate.node.protocol.rpc.ErrorMapping;
@@ -83,6 +84,7 @@ public final class QuorateServer implements AutoCloseable {
     private final Optional<NodeMetrics> metrics;
 
     private volatile Optional<HttpPorts> http = Optional.empty();
+    private volatile Optional<KafkaPort> kafka = Optional.empty();
     private volatile NodeSettings settings;
 
     // Set one by one during the start. If the start fails, the stop finds some of them null.
@@ -176,6 +178,11 @@ public final class QuorateServer implements AutoCloseable {
         return http.map(HttpPorts::httpPort).orElse(OptionalInt.empty());
     }
 
+    /** The Kafka port that was actually bound; empty if it is off. */
+    public OptionalInt kafkaPort() {
+        return kafka.stream().mapToInt(KafkaPort::port).findFirst();
+    }
+
     /** The client address (host:port) that this node advertises. */
     public String clientAddress() {
         return settings.clientAddress();
@@ -257,6 +264,9 @@ public final class QuorateServer implements AutoCloseable {
         clientServer = listeners.openForClients(health);
         peerServer = listeners.openForPeers(peerGate);
         settings = options.settingsWith(clientServer.getPort(), peerServer.getPort());
+        kafka = options.kafkaListen().map(address -> new KafkaPort(address, loop, entrances.clients()));
+        kafka.ifPresent(port -> settings =
+                settings.withKafkaAddress(ServerOptions.withActualPort(settings.kafkaAddress(), port.port())));
         peerGate.open();
         onLoop(() -> startRuntime(wrap));
         http = metrics.map(counted -> new HttpPorts(
@@ -267,6 +277,7 @@ public final class QuorateServer implements AutoCloseable {
                 counted,
                 () -> CompletableFuture.supplyAsync(() -> api().view(), loop)));
         http.ifPresent(HttpPorts::open);
+        kafka.ifPresent(port -> onLoop(() -> port.open(new Protocol.Host(door, loop, settings))));
         clientGate.open();
         loop.execute(() -> health.watch(this::api));
         workers.background().execute(QuorateServer::prepare);
@@ -386,8 +397,10 @@ public final class QuorateServer implements AutoCloseable {
                 health.close();
                 door.openStreams().shutDown();
                 groups.shutDown();
+                kafka.ifPresent(KafkaPort::shutDown);
             });
             stopClients();
+            kafka.ifPresent(port -> await(grace.compareTo(STEP_TIMEOUT) < 0 ? grace : STEP_TIMEOUT, port::close));
             http.ifPresent(ports -> {
                 await(grace.compareTo(STEP_TIMEOUT) < 0 ? grace : STEP_TIMEOUT, ports::awaitReads);
                 await(STEP_TIMEOUT, ports::awaitAnswers);

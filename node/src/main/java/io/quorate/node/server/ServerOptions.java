@@ -33,7 +33,8 @@ import java.util.stream.Stream;
  * @param http the options of the HTTP port; empty if HTTP is off
  * @param tls empty if TLS is off
  * @param adminFile the file with the password of the first administrator
- * @param maxConnections limit of the connections at the client port
+ * @param maxConnections limit of the connections at the client port and the Kafka port together
+ * @param kafkaListen the address on which the node accepts Kafka's clients; empty if that port is off
  */
 public record ServerOptions(
         NodeSettings settings,
@@ -48,7 +49,8 @@ public record ServerOptions(
         Optional<TlsConfig> tls,
         Optional<Path> adminFile,
         int maxConnections,
-        AuthConfig auth) {
+        AuthConfig auth,
+        Optional<InetSocketAddress> kafkaListen) {
     private static final String ANY_PORT = ":0";
 
     static {
@@ -90,7 +92,8 @@ public record ServerOptions(
                 Optional.empty(),
                 Optional.empty(),
                 NodeConfig.DEFAULT_MAX_CONNECTIONS,
-                AuthConfig.DEFAULT);
+                AuthConfig.DEFAULT,
+                Optional.empty());
     }
 
     /** Takes the options from a configuration, and resolves the host names to listen on. */
@@ -114,7 +117,8 @@ public record ServerOptions(
                 config.tls(),
                 config.adminFile(),
                 config.maxConnections(),
-                config.auth());
+                config.auth(),
+                config.kafkaListen().map(ServerOptions::resolve));
     }
 
     /** Returns a copy that also serves HTTP. */
@@ -146,7 +150,8 @@ public record ServerOptions(
                 tls,
                 adminFile,
                 maxConnections,
-                auth);
+                auth,
+                kafkaListen);
     }
 
     /** Returns a copy that listens on any free ports of the same hosts. The advertised addresses stay. */
@@ -164,7 +169,8 @@ public record ServerOptions(
                 tls,
                 adminFile,
                 maxConnections,
-                auth);
+                auth,
+                kafkaListen.map(ServerOptions::anyPort));
     }
 
     /** Returns the settings with the ports that were bound in place of port 0. */
@@ -174,7 +180,7 @@ public record ServerOptions(
         return settings.withAddresses(peers, withActualPort(settings.clientAddress(), clientPort));
     }
 
-    private static String withActualPort(String address, int port) {
+    static String withActualPort(String address, int port) {
         return address.endsWith(ANY_PORT)
                 ? address.substring(0, address.length() - ANY_PORT.length() + 1) + port
                 : address;
@@ -186,6 +192,7 @@ public record ServerOptions(
                         Optional.of(clientListen),
                         Optional.of(peerListen),
                         metricsListen,
+                        kafkaListen,
                         http.map(HttpOptions::listen))
                 .flatMap(Optional::stream)
                 .anyMatch(address ->

@@ -5,6 +5,10 @@ package io.quorate.node.server;
 public final class ServerStartException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
+    ServerStartException(String message) {
+        super(message);
+    }
+
     public ServerStartException(String message, Throwable cause) {
         super(message, cause);
     }

@@ -3,6 +3,7 @@ package io.quorate.node.protocol.rpc;
 
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
@@ -46,6 +47,11 @@ public final class SocketMemory {
     /** Makes all connections of the server use this memory. */
     NettyServerBuilder giveTo(NettyServerBuilder server) {
         return server.withChildOption(ChannelOption.ALLOCATOR, allocator);
+    }
+
+    /** Makes all connections of the server use this memory. */
+    public ServerBootstrap giveTo(ServerBootstrap server) {
+        return server.childOption(ChannelOption.ALLOCATOR, allocator);
     }
 
     /** Makes the channel use this memory. */

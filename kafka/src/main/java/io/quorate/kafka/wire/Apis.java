@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.wire;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The table of the APIs that a node serves. ApiVersions is answered from it, so clients ask for nothing else. */
+public final class Apis {
+    /** One API with its range of versions. */
+    record Api<Q extends ApiMessage>(
+            ApiMessageType type, Class<Q> request, int oldest, int newest, Consumer<Request<Q>> handler) {
+        boolean needsLogin() {
+            return type != ApiMessageType.API_VERSIONS
+                    && type != ApiMessageType.SASL_HANDSHAKE
+                    && type != ApiMessageType.SASL_AUTHENTICATE;
+        }
+
+        /** Whether a request may start while earlier ones of this API have no answer. */
+        boolean overlaps() {
+            return type == ApiMessageType.PRODUCE;
+        }
+
+        boolean serves(int version) {
+            return version >= Math.max(oldest, type.lowestSupportedVersion()) && version <= newest;
+        }
+    }
+
+    private final Map<Class<?>, ApiMessageType> typeOfRequest = new HashMap<>();
+    private final Map<Short, Api<?>> byKey = new TreeMap<>();
+    private final List<Consumer<ApiVersionsResponseData>> features = new ArrayList<>();
+
+    public Apis() {
+        for (ApiMessageType type : ApiMessageType.values()) {
+            typeOfRequest.put(type.newRequest().getClass(), type);
+        }
+        add(ApiVersionsRequestData.class, 0, 5, this::listVersions);
+    }
+
+    /** @param handler must answer each request once, in the version of the request */
+    public <Q extends ApiMessage> void add(Class<Q> request, int oldest, int newest, Consumer<Request<Q>> handler) {
+        ApiMessageType type = typeOfRequest.get(request);
+        if (type == null || newest > type.highestSupportedVersion(true) || byKey.containsKey(type.apiKey())) {
+            throw new IllegalArgumentException(request + " is listed twice, or has no version " + newest);
+        }
+        byKey.put(type.apiKey(), new Api<>(type, request, oldest, newest, handler));
+    }
+
+    /** Tells clients that one of Kafka's features is on at this level. */
+    public void addFeature(String name, int level) {
+        features.add(response -> {
+            response.setFinalizedFeaturesEpoch(0);
+            response.supportedFeatures()
+                    .add(new ApiVersionsResponseData.SupportedFeatureKey()
+                            .setName(name)
+                            .setMinVersion((short) level)
+                            .setMaxVersion((short) level));
+            response.finalizedFeatures()
+                    .add(new ApiVersionsResponseData.FinalizedFeatureKey()
+                            .setName(name)
+                            .setMinVersionLevel((short) level)
+                            .setMaxVersionLevel((short) level));
+        });
+    }
+
+    /** ApiVersions is found in any version, because its answer tells a newer client what to ask for. */
+    Api<?> find(short key, short version) {
+        Api<?> api = byKey.get(key);
+        if (api == null) {
+            throw new BadFrameException("it asks for the API " + key
+                    + ", which Quorate does not serve; docs/reference/kafka.md lists the APIs");
+        }
+        if (!api.serves(version) && api.type() != ApiMessageType.API_VERSIONS) {
+            throw new BadFrameException("it asks for " + api.type().name + " in version " + version
+                    + ", but Quorate serves "
+                    + Math.max(api.oldest(), api.type().lowestSupportedVersion()) + " to "
+                    + api.newest() + "; set the client to Kafka 2.1 or newer, or let it ask for the versions");
+        }
+        return api;
+    }
+
+    /** The answer to ApiVersions in a version that the node does not know. It is written in version 0. */
+    ApiVersionsResponseData unsupportedVersion() {
+        return versions().setErrorCode(Errors.UNSUPPORTED_VERSION.code());
+    }
+
+    private void listVersions(Request<ApiVersionsRequestData> request) {
+        ApiVersionsResponseData response = versions();
+        features.forEach(feature -> feature.accept(response));
+        request.answer(response);
+    }
+
+    private ApiVersionsResponseData versions() {
+        ApiVersionsResponseData response = new ApiVersionsResponseData();
+        byKey.forEach((key, api) -> response.apiKeys()
+                .add(new ApiVersion()
+                        .setApiKey(key)
+                        .setMinVersion((short) api.oldest())
+                        .setMaxVersion((short) api.newest())));
+        return response;
+    }
+}

@@ -1,0 +1,420 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.wire;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.door.Door;
+import io.quorate.node.door.access.Actions;
+import io.quorate.node.door.access.Caller;
+import io.quorate.node.door.login.Credentials;
+import io.quorate.node.door.login.Origin;
+import io.quorate.node.door.stream.UnreadBudget;
+import io.quorate.node.seam.EventLoop;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One connection of a Kafka client. It serves one request at a time, as Kafka does; only Produce requests overlap.
+ * Responses leave in the order of their requests. Event loop only.
+ *
+ * <pre>
+ *     socket ──► Inbox ──► next frame ──► login, turn ──► Request ──► handler ──► door
+ *     socket ◄── Outbox ◄──────────────── unanswered ◄─── answer ◄───────┘
+ * </pre>
+ *
+ * <p>The socket is read until one whole frame waits. So the node notices a client that leaves during a long request.
+ */
+public final class Connection {
+    private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
+
+    static final int MAX_FRAME_BYTES_BEFORE_LOGIN = 64 << 10;
+
+    /** A key, a version, a correlation id and the length of a client id. */
+    private static final int MIN_FRAME_BYTES = 10;
+
+    /** librdkafka sends a Produce request for each partition, and does not wait for answers. */
+    private static final int MAX_UNANSWERED = 1024;
+
+    /** The time for a login, and the longest silence within a frame. */
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** Kafka's default. Its clients close their idle connections a minute earlier. */
+    private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+    private final OpenConnections all;
+    private final EventLoop loop;
+    private final Channel channel;
+    private final Origin origin;
+    private final RequestMemory.Account memory;
+    private final Inbox inbox;
+    private final Outbox outbox;
+    private final Runnable advance = this::advance;
+    private final ArrayDeque<Request<?>> unanswered = new ArrayDeque<>();
+    private final Map<Class<?>, Object> states = new HashMap<>(4);
+    private final List<Runnable> closeActions = new ArrayList<>();
+    private Optional<Caller> caller = Optional.empty();
+    private EventLoop.Timer watch = () -> {};
+
+    /** A whole frame that cannot start yet. */
+    private byte @Nullable [] next;
+
+    /** When bytes last came, or a request was last answered. */
+    private long activeNanos;
+
+    /** The number of reasons not to start requests. */
+    private int pauses;
+
+    private boolean awaitsTurn;
+    private boolean hasTurn;
+    private boolean advancing;
+    private boolean finishing;
+    private boolean closed;
+
+    Connection(OpenConnections all, Channel channel, Origin origin) {
+        this.all = all;
+        this.loop = all.host.loop();
+        this.channel = channel;
+        this.origin = origin;
+        this.memory = all.memory.open(advance, this::close);
+        this.inbox = new Inbox(new FrameRules(), memory);
+        this.outbox = new Outbox(channel, loop, door().unread(), advance, this::close);
+        this.activeNanos = loop.clock().nanoTime();
+    }
+
+    void start() {
+        channel.pipeline().addLast(new Socket());
+        channel.closeFuture().addListener(done -> release());
+        watch = loop.schedule(PATIENCE_NANOS, this::checkSilence);
+    }
+
+    public Origin origin() {
+        return origin;
+    }
+
+    /** Empty until the client has logged in, or has been let in without credentials. */
+    public Optional<Caller> caller() {
+        return caller;
+    }
+
+    public Door door() {
+        return all.host.door();
+    }
+
+    /** The account of this connection's responses. A read reserves room there before it gets records. */
+    public UnreadBudget.Account unread() {
+        return outbox.unread;
+    }
+
+    /** Returns what a handler keeps for this connection, and makes it at the first call. */
+    public <S> S state(Class<S> type, Function<Connection, S> factory) {
+        S state = type.cast(states.get(type));
+        if (state == null) {
+            state = factory.apply(this);
+            states.put(type, state);
+        }
+        return state;
+    }
+
+    /** Runs the action once when the connection has ended, or at once if it has. */
+    public void onClose(Runnable action) {
+        if (closed) {
+            action.run();
+        } else {
+            closeActions.add(action);
+        }
+    }
+
+    public boolean isClosed() {
+        return closed;
+    }
+
+    /** Reads and starts no request until the result has run. Run it once. */
+    public Runnable pause() {
+        pauses++;
+        return () -> {
+            pauses--;
+            activeNanos = loop.clock().nanoTime();
+            advance();
+        };
+    }
+
+    /** Logs the client in. A success replaces the connection's earlier caller. */
+    public void login(Credentials credentials, Consumer<Result<Caller>> then) {
+        Runnable resume = pause();
+        door().login(origin, credentials, Actions.CONNECT, new LoginEnd(), result -> {
+            if (result instanceof Result.Ok<Caller> admitted) {
+                Optional<Caller> replaced = closed ? Optional.of(admitted.value()) : caller;
+                caller = Optional.of(admitted.value());
+                awaitsTurn = false;
+                replaced.ifPresent(Caller::close);
+            }
+            guard(() -> then.accept(result));
+            resume.run();
+        });
+    }
+
+    /** Sends the responses that are ready, and disconnects. The reason goes to the node's log. */
+    public void close(String why) {
+        if (!closed) {
+            all.warn(origin, why);
+            close();
+        }
+    }
+
+    /** Runs a step of a handler. A bug in it ends this connection, and not the node. */
+    public void guard(Runnable step) {
+        try {
+            step.run();
+        } catch (BadFrameException bad) {
+            close(String.valueOf(bad.getMessage()));
+        } catch (RuntimeException bug) {
+            LOG.error("a request of the Kafka client at {} failed", origin.connection(), bug);
+            close();
+        }
+    }
+
+    /** Starts no more requests, and closes once the client has the results of its batches. */
+    void finish() {
+        finishing = true;
+        advance();
+    }
+
+    void onAnswered() {
+        advance();
+    }
+
+    /** A handler may answer before it returns, so this method may be called from within itself. */
+    private void advance() {
+        if (advancing || closed) {
+            return;
+        }
+        advancing = true;
+        guard(() -> {
+            do {
+                sendAnswers();
+            } while (startNext());
+        });
+        advancing = false;
+        if (finishing && (unanswered.isEmpty() || !unanswered.element().api.overlaps())) {
+            close();
+        }
+        channel.config().setAutoRead(wantsBytes());
+    }
+
+    private boolean wantsBytes() {
+        return next == null && pauses == 0 && !finishing && !memory.waits();
+    }
+
+    private void sendAnswers() {
+        while (!unanswered.isEmpty() && unanswered.element().isAnswered()) {
+            Request<?> request = unanswered.remove();
+            activeNanos = loop.clock().nanoTime();
+            memory.finish(request.heapBytes());
+            ResponseFrame response = request.responseFrame();
+            if (response != null) {
+                outbox.send(response);
+            }
+        }
+    }
+
+    /** Returns whether it has done something after which another step may be possible. */
+    private boolean startNext() {
+        if (closed || finishing || pauses > 0) {
+            return false;
+        }
+        if (next == null) {
+            next = inbox.next();
+        }
+        byte[] frame = next;
+        if (frame == null) {
+            return false;
+        }
+        ByteBuffer head = ByteBuffer.wrap(frame);
+        short version = head.getShort(Short.BYTES);
+        Apis.Api<?> api = all.apis.find(head.getShort(0), version);
+        if (!mayStart(api)) {
+            return false;
+        }
+        if (caller.isEmpty() && api.needsLogin()) {
+            loginWithoutCredentials();
+            return true;
+        }
+        if (!takeTurn()) {
+            return false;
+        }
+        next = null;
+        caller.ifPresentOrElse(
+                known -> known.pace().measure(() -> start(api, version, frame)), () -> start(api, version, frame));
+        return true;
+    }
+
+    private boolean mayStart(Apis.Api<?> api) {
+        if (api.overlaps()) {
+            return channel.isWritable()
+                    && unanswered.size() < MAX_UNANSWERED
+                    && (unanswered.isEmpty() || unanswered.element().api.overlaps());
+        }
+        return unanswered.isEmpty() && outbox.isEmpty();
+    }
+
+    private boolean takeTurn() {
+        if (caller.isPresent() && !hasTurn && !awaitsTurn) {
+            awaitsTurn = true;
+            caller.get().pace().next(() -> {
+                awaitsTurn = false;
+                hasTurn = true;
+                advance();
+            });
+        }
+        boolean granted = hasTurn || caller.isEmpty();
+        hasTurn = false;
+        return granted;
+    }
+
+    private void start(Apis.Api<?> api, short version, byte[] frame) {
+        Request<?> request = new Request<>(this, api, version, frame);
+        memory.take(request.heapBytes() - frame.length);
+        unanswered.add(request);
+        if (api.serves(version)) {
+            request.serve();
+        } else {
+            request.answer(all.apis.unsupportedVersion());
+        }
+    }
+
+    /** The certificate of the connection decides. Unless security is on, a client without one gets in too. */
+    private void loginWithoutCredentials() {
+        login(Credentials.NONE, result -> result.ifOkOrElse(admitted -> {}, refusal -> close(refusal.message())));
+    }
+
+    private void checkSilence() {
+        watch = loop.schedule(PATIENCE_NANOS, this::checkSilence);
+        long silentNanos = loop.clock().nanoTime() - activeNanos;
+        if (inbox.isInFrame() && wantsBytes() && silentNanos >= PATIENCE_NANOS) {
+            close("it has sent a part of a frame, and then nothing for 10 s");
+        } else if (unanswered.isEmpty() && silentNanos >= IDLE_NANOS) {
+            close();
+        } else if (caller.isEmpty() && pauses == 0) {
+            loginWithoutCredentials();
+        }
+    }
+
+    private void close() {
+        if (!closed) {
+            release();
+            outbox.close();
+        }
+    }
+
+    private void release() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        watch.cancel();
+        next = null;
+        unanswered.clear();
+        inbox.close();
+        memory.close();
+        // A handler may be in the middle of a step that has closed the connection.
+        loop.execute(() -> {
+            closeActions.forEach(this::guard);
+            closeActions.clear();
+            caller.ifPresent(Caller::close);
+        });
+    }
+
+    private final class Socket extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            ByteBuf bytes = (ByteBuf) message;
+            if (closed) {
+                bytes.release();
+            } else {
+                activeNanos = loop.clock().nanoTime();
+                inbox.receive(bytes, advance);
+            }
+        }
+
+        @Override
+        public void channelWritabilityChanged(ChannelHandlerContext context) {
+            advance();
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
+            if (failure instanceof Error fatal) {
+                loop.execute(() -> {
+                    throw fatal;
+                });
+            }
+            LOG.debug("the connection of the Kafka client at {} broke", origin.connection(), failure);
+            close();
+        }
+    }
+
+    private final class FrameRules implements FrameReader.Rules {
+        private boolean frameNeedsLogin;
+
+        @Override
+        public void checkLength(int length) {
+            if (length >= MIN_FRAME_BYTES && length <= all.maxFrameBytes) {
+                return;
+            }
+            Optional<WrongProtocol> other = WrongProtocol.of(length);
+            other.ifPresent(protocol -> channel.write(Unpooled.wrappedBuffer(protocol.reply())));
+            throw new BadFrameException(other.map(protocol -> protocol.advice)
+                    .orElse("its frame has " + length + " bytes, but the limits are " + MIN_FRAME_BYTES + " and "
+                            + all.maxFrameBytes + "; lower the client's max.request.size"));
+        }
+
+        @Override
+        public void checkApi(short key, short version) {
+            frameNeedsLogin = all.apis.find(key, version).needsLogin();
+        }
+
+        /** A large frame may be the first one of a client that needs no credentials. */
+        @Override
+        public boolean take(int bytes, int length) {
+            if (caller.isEmpty() && length > MAX_FRAME_BYTES_BEFORE_LOGIN) {
+                if (!frameNeedsLogin) {
+                    throw new BadFrameException("its frame has " + length + " bytes, but the limit before a login is "
+                            + MAX_FRAME_BYTES_BEFORE_LOGIN);
+                }
+                loginWithoutCredentials();
+                if (caller.isEmpty()) {
+                    return false;
+                }
+            }
+            return memory.tryTake(bytes);
+        }
+    }
+
+    private final class LoginEnd implements Caller.Listener {
+        @Override
+        public void stopRequests() {
+            pause();
+        }
+
+        @Override
+        public void end(Refusal refusal) {
+            close(refusal.message());
+        }
+    }
+}

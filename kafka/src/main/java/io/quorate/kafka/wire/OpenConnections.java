@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.wire;
+
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.quorate.node.door.login.Origin;
+import io.quorate.node.protocol.port.Protocol;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The connections of Kafka's clients to one node, and what they share. Event loop only. */
+public final class OpenConnections implements Protocol.Connections {
+    private static final Logger LOG = LoggerFactory.getLogger(OpenConnections.class);
+
+    /** The heap for requests without an answer, unless the node's limit of appends is higher. */
+    private static final long MIN_REQUEST_BYTES = 64 << 20;
+
+    /** Producers put a batch for each partition into one request, so a request may be larger than any batch. */
+    private static final int MIN_FRAME_LIMIT_BYTES = 16 << 20;
+
+    private static final int FRAME_MARGIN_BYTES = 1 << 20;
+
+    /** Strangers must not be able to fill the log. */
+    private static final int WARNINGS_PER_INTERVAL = 10;
+
+    private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    final Apis apis;
+    final Protocol.Host host;
+    final RequestMemory memory;
+    final int maxFrameBytes;
+
+    private final Set<Connection> open = new LinkedHashSet<>();
+    private boolean shutDown;
+    private int warningsLeft;
+    private long nextIntervalNanos;
+
+    public OpenConnections(Apis apis, Protocol.Host host) {
+        this.apis = apis;
+        this.host = host;
+        this.memory =
+                new RequestMemory(Math.max(MIN_REQUEST_BYTES, host.settings().maxInflightBytes()), host.loop());
+        this.maxFrameBytes = Math.max(MIN_FRAME_LIMIT_BYTES, host.settings().maxTopicBatchBytes() + FRAME_MARGIN_BYTES);
+        this.nextIntervalNanos = host.loop().clock().nanoTime();
+    }
+
+    @Override
+    public void serve(Channel channel, Origin origin) {
+        Connection connection = new Connection(this, channel, origin);
+        open.add(connection);
+        connection.onClose(() -> open.remove(connection));
+        connection.start();
+        if (shutDown) {
+            connection.finish();
+        }
+    }
+
+    @Override
+    public void shutDown() {
+        shutDown = true;
+        List.copyOf(open).forEach(Connection::finish);
+    }
+
+    void warn(Origin origin, String why) {
+        long now = host.loop().clock().nanoTime();
+        if (now - nextIntervalNanos >= 0) {
+            nextIntervalNanos = now + WARNING_INTERVAL_NANOS;
+            warningsLeft = WARNINGS_PER_INTERVAL;
+        }
+        if (warningsLeft > 0) {
+            warningsLeft--;
+            LOG.warn("the Kafka port has dropped a connection from {}: {}", origin.connection(), why);
+        }
+    }
+}

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.wire;
+
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
+import io.quorate.node.door.stream.UnreadBudget;
+import io.quorate.node.seam.EventLoop;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** The responses that a connection has written and its socket has not taken yet. They count as unread. */
+final class Outbox {
+    final UnreadBudget.Account unread;
+
+    private final Channel channel;
+    private final EventLoop loop;
+    private final Runnable onEmpty;
+    private final Consumer<String> disconnect;
+    private final ChannelFutureListener onWritten = written -> onWritten();
+    private final Runnable flush = this::flush;
+    private int unwritten;
+    private boolean flushScheduled;
+
+    /** @param disconnect ends the connection with a reason */
+    Outbox(Channel channel, EventLoop loop, UnreadBudget budget, Runnable onEmpty, Consumer<String> disconnect) {
+        this.channel = channel;
+        this.loop = loop;
+        this.onEmpty = onEmpty;
+        this.disconnect = disconnect;
+        this.unread = budget.open(Optional.of(refusal -> disconnect.accept(refusal.message())));
+        channel.closeFuture().addListener(closed -> unread.close());
+    }
+
+    boolean isEmpty() {
+        return unwritten == 0;
+    }
+
+    /** The responses of one turn of the loop leave together. */
+    void send(ResponseFrame response) {
+
+        long bytes = UnreadBudget.footprint(response.bytes());
+        unread.cancelReservation();
+        if (response.bytes() > RequestMemory.FREE_BYTES && !unread.admits(bytes)) {
+            disconnect.accept(unread.overloaded().message());
+            return;
+        }
+        unread.sent(bytes);
+        unwritten++;
+        channel.write(response.write(channel.alloc())).addListener(onWritten);
+        if (!flushScheduled) {
+            flushScheduled = true;
+            loop.execute(flush);
+        }
+    }
+
+    /** Gives the socket what it takes at once, and closes it. TLS would wait for a client that does not read. */
+    void close() {
+        channel.flush();
+        if (isEmpty() || !channel.isOpen()) {
+            channel.close();
+        } else {
+            channel.pipeline().firstContext().close();
+        }
+    }
+
+    private void flush() {
+        flushScheduled = false;
+        channel.flush();
+    }
+
+    private void onWritten() {
+        if (--unwritten == 0) {
+            unread.onAllRead();
+            onEmpty.run();
+        }
+    }
+}

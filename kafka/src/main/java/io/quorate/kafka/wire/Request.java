@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.wire;
+
+import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Action;
+import io.quorate.node.door.access.Caller;
+import io.quorate.node.door.access.Grant;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.jspecify.annotations.Nullable;
+
+/** One request of a client, until it has its answer. Event loop only. */
+public final class Request<Q extends ApiMessage> {
+    /** All later headers begin with the same fields. */
+    private static final short OLDEST_HEADER = 1;
+
+    final Apis.Api<Q> api;
+
+    private final Connection connection;
+    private final RequestHeaderData header;
+    private final Q body;
+    private final long heapBytes;
+    private boolean answered;
+
+    /** Null until the request is answered, and if the client expects no answer. */
+    private @Nullable ApiMessage response;
+
+    /** Reads the request. An ApiVersions request in an unknown version counts as an empty one in version 0. */
+    Request(Connection connection, Apis.Api<Q> api, short version, byte[] frame) {
+        RequestReader reader = new RequestReader(frame);
+        boolean known = api.serves(version);
+        this.api = api;
+        this.connection = connection;
+        this.header =
+                reader.read(new RequestHeaderData(), known ? api.type().requestHeaderVersion(version) : OLDEST_HEADER);
+        this.body = api.request().cast(api.type().newRequest());
+        if (known) {
+            reader.read(body, version);
+        } else {
+            header.setRequestApiVersion((short) 0);
+        }
+        this.heapBytes = frame.length + reader.heapBytes();
+    }
+
+    public Q body() {
+        return body;
+    }
+
+    public short version() {
+        return header.requestApiVersion();
+    }
+
+    /** The name that the client has given itself. It proves nothing, and may be any text. */
+    public String clientId() {
+        return Objects.requireNonNullElse(header.clientId(), "");
+    }
+
+    public Connection connection() {
+        return connection;
+    }
+
+    /** Only the requests of a login, and ApiVersions, are served without a caller. */
+    public Caller caller() {
+        return connection.caller().orElseThrow();
+    }
+
+    /** The memory that the request takes until it is answered. */
+    public long heapBytes() {
+        return heapBytes;
+    }
+
+    /** Passes the door with one action. A request may need several, such as one for each topic. */
+    public <T> void enter(Action action, Grant.Work<T> work, Consumer<Result<T>> then) {
+        connection
+                .door()
+                .<T>enter(
+                        caller(),
+                        action,
+                        (grant, answer) -> connection.guard(() -> work.run(grant, answer)),
+                        result -> connection.guard(() -> then.accept(result)));
+    }
+
+    /** Sends the response after those of all earlier requests. It is dropped if the client has gone. */
+    public void answer(ApiMessage message) {
+        response = message;
+        answerNothing();
+    }
+
+    /** Ends a request whose client expects no response. */
+    public void answerNothing() {
+        if (answered) {
+            throw new IllegalStateException(api.type().name + " was answered twice");
+        }
+        answered = true;
+        connection.onAnswered();
+    }
+
+    void serve() {
+        api.handler().accept(this);
+    }
+
+    boolean isAnswered() {
+        return answered;
+    }
+
+    @Nullable
+    ResponseFrame responseFrame() {
+        return response == null ? null : new ResponseFrame(header.correlationId(), response, version());
+    }
+}

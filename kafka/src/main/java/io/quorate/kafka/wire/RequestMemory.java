@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.wire;
+
+import io.quorate.node.seam.EventLoop;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the heap of the requests that have begun to arrive and have no answer yet. At the limit, connections with large
+ * frames wait and are not read. Meanwhile a connection that holds much and gets nowhere is closed. Event loop only.
+ */
+final class RequestMemory {
+    /** A connection gets this much at any time, so that heartbeats and metadata never wait. */
+    static final int FREE_BYTES = 4 << 10;
+
+    /** The longest time without a finished request while others wait. An election and a flush fit into it. */
+    static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    /** The longest time that a connection waits for memory. */
+    static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private final long limitBytes;
+    private final EventLoop loop;
+    private final Set<Account> holders = new LinkedHashSet<>();
+    private final Set<Account> waiting = new LinkedHashSet<>();
+    private long usedBytes;
+    private boolean wakeScheduled;
+    private boolean checkScheduled;
+
+    /** The one account that may exceed the limit. Without it, all might wait for each other in unfinished frames. */
+    private @Nullable Account first;
+
+    RequestMemory(long limitBytes, EventLoop loop) {
+        this.limitBytes = limitBytes;
+        this.loop = loop;
+    }
+
+    long usedBytes() {
+        return usedBytes;
+    }
+
+    boolean isFull() {
+        return usedBytes >= limitBytes;
+    }
+
+    /**
+     * @param retry runs when the connection should ask for memory again
+     * @param close ends the connection with a reason
+     */
+    Account open(Runnable retry, Consumer<String> close) {
+        return new Account(retry, close);
+    }
+
+    private void wakeSoon() {
+        if (!waiting.isEmpty() && !wakeScheduled) {
+            wakeScheduled = true;
+            loop.execute(() -> {
+                wakeScheduled = false;
+                List.copyOf(waiting).forEach(account -> account.retry.run());
+            });
+        }
+    }
+
+    private void checkSoon() {
+        if (!waiting.isEmpty() && !checkScheduled) {
+            checkScheduled = true;
+            loop.schedule(CHECK_NANOS, () -> {
+                checkScheduled = false;
+                if (!waiting.isEmpty()) {
+                    closeStalled();
+                }
+                checkSoon();
+            });
+        }
+    }
+
+    private void closeStalled() {
+        long now = loop.clock().nanoTime();
+        String why = "unanswered requests take " + usedBytes + " bytes on this node, the limit is " + limitBytes
+                + ", and this client has finished none for seconds; it should connect again";
+        Set<Account> all = new LinkedHashSet<>(holders);
+        all.addAll(waiting);
+        for (Account account : all) {
+            boolean waits = waiting.contains(account);
+            if ((waits || account.bytes > FREE_BYTES)
+                    && now - account.sinceNanos > (waits ? MAX_WAIT_NANOS : PATIENCE_NANOS)) {
+                account.close.accept(why);
+            }
+        }
+    }
+
+    /** The memory of one connection. */
+    final class Account {
+        private final Runnable retry;
+        private final Consumer<String> close;
+        private long bytes;
+
+        /** When the connection last began to hold memory, finished a request, or began or ceased to wait. */
+        private long sinceNanos;
+
+        private Account(Runnable retry, Consumer<String> close) {
+            this.retry = retry;
+            this.close = close;
+        }
+
+        /** Takes the memory if there is room. Otherwise the connection waits for its {@code retry}. */
+        boolean tryTake(long more) {
+            boolean fits = bytes + more <= FREE_BYTES || usedBytes + more <= limitBytes;
+            if (!fits && first == null) {
+                first = this;
+            }
+            boolean granted = fits || first == this;
+            if (granted ? waiting.remove(this) : waiting.add(this)) {
+                sinceNanos = loop.clock().nanoTime();
+                checkSoon();
+            }
+            if (granted) {
+                take(more);
+            }
+            return granted;
+        }
+
+        /** Counts memory that is in use already. */
+        void take(long more) {
+            if (bytes == 0 && more > 0) {
+                holders.add(this);
+                sinceNanos = waiting.contains(this) ? sinceNanos : loop.clock().nanoTime();
+            }
+            bytes += more;
+            usedBytes += more;
+        }
+
+        /** Gives back the memory of a request that has its answer. */
+        void finish(long less) {
+            sinceNanos = loop.clock().nanoTime();
+            if (first == this) {
+                first = null;
+            }
+            giveBack(less);
+        }
+
+        void giveBack(long less) {
+            bytes -= less;
+            usedBytes -= less;
+            if (bytes == 0) {
+                holders.remove(this);
+            }
+            wakeSoon();
+        }
+
+        boolean waits() {
+            return !waiting.isEmpty() && waiting.contains(this);
+        }
+
+        void close() {
+            waiting.remove(this);
+            finish(bytes);
+        }
+    }
+}

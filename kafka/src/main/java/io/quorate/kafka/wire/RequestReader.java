@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.wire;
+
+import java.nio.ByteBuffer;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Message;
+
+/**
+ * Gives Kafka's codec the bytes of one request, and limits the objects that it makes of them. An element of two bytes
+ * becomes an object of fifty, so the length of the frame is no limit. Records stay in the frame.
+ */
+final class RequestReader extends ByteBufferAccessor {
+    /** Enough for a fetch of 30,000 partitions. */
+    static final int MAX_FIELDS = 250_000;
+
+    /** The heap for one field, with its share of the object and the list that hold it. */
+    private static final int FIELD_BYTES = 48;
+
+    private int fields;
+    private long copiedBytes;
+
+    RequestReader(byte[] frame) {
+        super(ByteBuffer.wrap(frame));
+    }
+
+    /** Fills the message with the next bytes. */
+    <M extends Message> M read(M message, short version) {
+        try {
+            message.read(this, version);
+            return message;
+        } catch (BadFrameException limit) {
+            throw limit;
+        } catch (RuntimeException malformed) {
+            // The codec's own text would call the limit of elements "bytes remaining".
+            throw new BadFrameException("its "
+                    + message.getClass().getSimpleName().replace("Data", "")
+                    + " is malformed at byte " + buffer().position() + " of " + buffer().limit()
+                    + ": a length there exceeds the frame, or an array has more than " + MAX_FIELDS + " elements");
+        }
+    }
+
+    /** The heap of all that was read, without the frame. */
+    long heapBytes() {
+        return (long) fields * FIELD_BYTES + copiedBytes;
+    }
+
+    /** The codec compares the length of each array with this, and then takes the memory for all elements. */
+    @Override
+    public int remaining() {
+        return Math.min(super.remaining(), MAX_FIELDS);
+    }
+
+    @Override
+    public byte readByte() {
+        count();
+        return super.readByte();
+    }
+
+    @Override
+    public short readShort() {
+        count();
+        return super.readShort();
+    }
+
+    @Override
+    public int readInt() {
+        count();
+        return super.readInt();
+    }
+
+    @Override
+    public long readLong() {
+        count();
+        return super.readLong();
+    }
+
+    @Override
+    public int readUnsignedVarint() {
+        count();
+        return super.readUnsignedVarint();
+    }
+
+    @Override
+    public byte[] readArray(int length) {
+        copiedBytes += length;
+        return super.readArray(length);
+    }
+
+    private void count() {
+        if (++fields > MAX_FIELDS) {
+            throw new BadFrameException(
+                    "its request has more than " + MAX_FIELDS + " fields; send several smaller requests");
+        }
+    }
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.port;
+
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.quorate.node.NodeSettings;
+import io.quorate.node.door.Door;
+import io.quorate.node.door.login.Origin;
+import io.quorate.node.seam.EventLoop;
+
+/**
+ * A protocol in a module of its own. The server looks for it with {@link java.util.ServiceLoader}, and only if its port
+ * is configured. The constructor runs on the starting thread, so it may load classes. All else runs on the event loop.
+ */
+public interface Protocol {
+    /**
+     * The parts of a server that a protocol may use.
+     *
+     * @param settings with the addresses that were bound
+     */
+    record Host(Door door, EventLoop loop, NodeSettings settings) {}
+
+    /** The connections of the protocol on one node. */
+    interface Connections {
+        /** Takes a connection that its {@link Port} has admitted. */
+        void serve(Channel connection, Origin origin);
+
+        /** Takes no more requests, and closes each connection once it has the results of its batches. */
+        void shutDown();
+    }
+
+    Connections open(Host host);
+}

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server;
+
+import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.group.ChannelGroup;
+import io.grpc.netty.shaded.io.netty.channel.group.DefaultChannelGroup;
+import io.quorate.node.door.login.Origin;
+import io.quorate.node.protocol.port.Port;
+import io.quorate.node.protocol.port.Protocol;
+import io.quorate.node.seam.EventLoop;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The socket for Kafka's clients. Their connections share TLS and limits with those of the client port. */
+final class KafkaPort {
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaPort.class);
+
+    /** The time for the first byte and the TLS handshake. */
+    private static final long ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final NettyEventLoop loop;
+    private final Port clients;
+    private final Protocol protocol;
+    private final ChannelGroup accepted;
+    private final Channel socket;
+
+    /** Empty until {@link #open}. Event loop only. */
+    private Optional<Protocol.Connections> connections = Optional.empty();
+
+    /** Binds the address, and accepts nobody yet. */
+    KafkaPort(InetSocketAddress address, NettyEventLoop loop, Port clients) {
+        this.loop = loop;
+        this.clients = clients;
+        this.protocol = ServiceLoader.load(Protocol.class, Protocol.class.getClassLoader())
+                .findFirst()
+                .orElseThrow(() -> new ServerStartException(
+                        "kafka.listen is set, but the library quorate-kafka is missing; add it to the class path"));
+        this.accepted = new DefaultChannelGroup(loop.group().next());
+        ChannelFuture bound = loop.memory()
+                .giveTo(new ServerBootstrap())
+                .group(loop.group())
+                .channel(loop.serverChannelType())
+                .option(ChannelOption.AUTO_READ, false)
+                .childOption(ChannelOption.SO_KEEPALIVE, true)
+                .childHandler(new ChannelInitializer<>() {
+                    @Override
+                    protected void initChannel(Channel connection) {
+                        arrive(connection);
+                    }
+                })
+                .bind(address)
+                .awaitUninterruptibly();
+        if (!bound.isSuccess()) {
+            throw Listeners.cannotListen(address, "Kafka's clients", bound.cause());
+        }
+        this.socket = bound.channel();
+    }
+
+    int port() {
+        return ((InetSocketAddress) socket.localAddress()).getPort();
+    }
+
+    /** Event loop only. */
+    void open(Protocol.Host host) {
+        connections = Optional.of(protocol.open(host));
+        socket.config().setAutoRead(true);
+        LOG.info(
+                "node {} takes Kafka's clients on port {} (as {})",
+                host.settings().nodeId().value(),
+                port(),
+                host.settings().kafkaAddress());
+    }
+
+    /** Event loop only. */
+    void shutDown() {
+        socket.close();
+        connections.ifPresent(Protocol.Connections::shutDown);
+    }
+
+    /** Waits for the connections to end after {@link #shutDown}, and then closes the rest. */
+    boolean close(long time, TimeUnit unit) throws InterruptedException {
+        try {
+            return accepted.newCloseFuture().await(time, unit);
+        } finally {
+            accepted.close();
+        }
+    }
+
+    private void arrive(Channel connection) {
+        accepted.add(connection);
+        EventLoop.Timer silence = loop.schedule(ARRIVAL_NANOS, connection::close);
+        connection.closeFuture().addListener(closed -> silence.cancel());
+        ChannelInboundHandlerAdapter early = new ChannelInboundHandlerAdapter() {
+            /** The port reports failed handshakes itself. */
+            @Override
+            public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
+                LOG.debug("a connection to the Kafka port failed before its first request", failure);
+                context.close();
+            }
+        };
+        connection.pipeline().addLast(early);
+        clients.arrive(connection, tls -> {
+            silence.cancel();
+            connection.pipeline().remove(early);
+            connections.orElseThrow().serve(connection, Origin.of(connection.remoteAddress(), tls.orElse(null)));
+        });
+    }
+}
