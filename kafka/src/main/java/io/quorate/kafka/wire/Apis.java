@@ -41,7 +41,10 @@ public final class Apis {
 
     public Apis() {
         for (ApiMessageType type : ApiMessageType.values()) {
-            typeOfRequest.put(type.newRequest().getClass(), type);
+            // Kafka keeps the keys of APIs that it has removed.
+            if (type.lowestSupportedVersion() <= type.highestSupportedVersion(true)) {
+                typeOfRequest.put(type.newRequest().getClass(), type);
+            }
         }
         add(ApiVersionsRequestData.class, 0, 5, this::listVersions);
     }
