@@ -49,7 +49,7 @@ public interface Admin {
      * Changes a topic, and the number of its replicas. The partitions get that number afterwards, a few at a time, while
      * they serve; {@link #describeTopic} shows how far they are.
      *
-     * @param replicationFactor odd, and at most the number of nodes; 0: unchanged
+     * @param replicationFactor rounded up to an odd number, and then at most the number of nodes; 0: unchanged
      */
     default TopicInfo alterTopic(String topic, int partitions, int replicationFactor, TopicOptions options) {
         throw new UnsupportedOperationException(getClass().getName() + " cannot change the number of replicas");

@@ -65,7 +65,7 @@ class BadInputLiveTest {
                 arguments("an unknown partition", 4, "UNKNOWN_PARTITION", new String[] {"read", "orders/7"}),
                 arguments("a name that is a path", 2, "INVALID_ARGUMENT", new String[] {"topic", "create", "../x"}),
                 arguments("a name that is too long", 2, "INVALID_ARGUMENT", new String[] {
-                    "topic", "create", "x".repeat(201)
+                    "topic", "create", "x".repeat(250)
                 }),
                 arguments("a topic that exists", 5, "TOPIC_EXISTS", new String[] {"topic", "create", "orders"}),
                 arguments("more replicas than nodes", 5, "NOT_ENOUGH_NODES", new String[] {

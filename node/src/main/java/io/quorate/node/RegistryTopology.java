@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.api.Topology;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
 import java.util.Optional;
@@ -45,6 +49,19 @@ record RegistryTopology(MetadataService metadata, Peers peers, ClusterDescriptio
     @Override
     public Leader leaderOf(long groupId) {
         return description.leaderOf(groupId);
+    }
+
+    @Override
+    public Result<Integer> checkCreation(String topic, int partitions, int replicationFactor, TopicSettings settings) {
+        return metadata.checkCreation(topic, partitions, replicationFactor, settings);
+    }
+
+    @Override
+    public Optional<Refusal> whyNotGrown(String topic, int partitions) {
+        Optional<TopicState> found = metadata.registry().topic(topic);
+        return found.isEmpty()
+                ? Optional.of(PartitionRefusals.unknownTopic(topic))
+                : metadata.whyNotAltered(found.get(), TopicSettings.Change.NONE, partitions, 0);
     }
 
     @Override

@@ -30,7 +30,8 @@ final class AlterVerb extends ClientVerb {
     @Option(
             names = {"-r", "--replicas", "--replication-factor"},
             paramLabel = "N",
-            description = "Copies of each partition, an odd number. The partitions serve while they change.")
+            description =
+                    "Copies of each partition, rounded up to an odd number. The partitions serve while they change.")
     private @Nullable Integer replicas;
 
     @Mixin

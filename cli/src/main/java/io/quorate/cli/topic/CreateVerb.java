@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "create", header = "Create a topic.")
 final class CreateVerb extends ClientVerb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value
-    @Parameters(paramLabel = "NAME", description = "1 to 200 characters of [A-Za-z0-9._-].")
+    @Parameters(paramLabel = "NAME", description = "1 to 249 characters of [A-Za-z0-9._-].")
     private String name;
 
     @Option(
@@ -30,7 +30,8 @@ final class CreateVerb extends ClientVerb {
             names = {"-r", "--replicas", "--replication-factor"},
             paramLabel = "N",
             defaultValue = "0",
-            description = "Copies of each partition, an odd number. Default: 3, or all nodes if there are fewer.")
+            description =
+                    "Copies of each partition, rounded up to an odd number. Default: 3, or all nodes if there are fewer.")
     private int replicas;
 
     @Option(names = "--if-missing", description = "Exit with 0 when the topic is already there.")

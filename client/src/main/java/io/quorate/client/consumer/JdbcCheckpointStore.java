@@ -19,7 +19,7 @@ public final class JdbcCheckpointStore implements CheckpointStore<Connection> {
     public static final String CREATE_TABLE = """
             CREATE TABLE quorate_checkpoints (
                 consumer VARCHAR(200) NOT NULL,
-                topic VARCHAR(200) NOT NULL,
+                topic VARCHAR(249) NOT NULL,
                 partition_number INTEGER NOT NULL,
                 group_id BIGINT NOT NULL,
                 next_offset BIGINT NOT NULL,

@@ -36,6 +36,12 @@ public interface Topology {
     /** @param groupId that of a partition, or 0 for the registry */
     Leader leaderOf(long groupId);
 
+    /** Checks a {@link NodeApi#createTopic}, and changes nothing. Returns the number of replicas. */
+    Result<Integer> checkCreation(String topic, int partitions, int replicationFactor, TopicSettings settings);
+
+    /** Checks that the topic may grow to this number of partitions, and changes nothing. */
+    Optional<Refusal> whyNotGrown(String topic, int partitions);
+
     /**
      * Waits until this node has every change that any node acknowledged before this call.
      *

@@ -240,12 +240,12 @@ class ReplicaCountTest {
     }
 
     @Test
-    @DisplayName("is refused if it is even, or larger than the cluster")
+    @DisplayName("is rounded up if it is even, and refused if it is larger than the cluster")
     void refused() {
         VirtualCluster cluster = atLatestLevel(3);
         cluster.topic("t");
 
-        assertEquals(Reason.INVALID_ARGUMENT, setReplicas(cluster, 2).refusal().reason());
+        assertEquals(3, setReplicas(cluster, 2).value().replicationFactor());
         assertEquals(Reason.NOT_ENOUGH_NODES, setReplicas(cluster, 5).refusal().reason());
     }
 

@@ -189,7 +189,7 @@ class TopicsTest {
     @CsvSource({
         "1001, 3, 0,       INVALID_ARGUMENT, partitions",
         "-1,   3, 0,       INVALID_ARGUMENT, partitions",
-        "1,    2, 0,       INVALID_ARGUMENT, replication_factor",
+        "1,    4, 0,       NOT_ENOUGH_NODES,",
         "1,   -1, 0,       INVALID_ARGUMENT, replication_factor",
         "1,    5, 0,       NOT_ENOUGH_NODES,",
         "1,    3, 100001,  INVALID_ARGUMENT, max_batch_bytes",
@@ -202,6 +202,34 @@ class TopicsTest {
 
         assertEquals(reason, refusal.reason(), refusal.message());
         assertEquals(field, refusal.metadata().get("field"));
+    }
+
+    @Test
+    @DisplayName("an even number of replicas is rounded up, and a refusal says so")
+    void evenReplicas() {
+        ClusterView.TopicView topic = cluster.create("orders", 1, 2, 0).value();
+
+        assertEquals(3, topic.replicationFactor());
+        assertEquals(3, topic.partitions().get(0).replicas().size());
+        assertEquals(
+                "a replication factor of 4 is rounded up to 5 and needs as many nodes, the cluster has 3; ask for 3, or add nodes",
+                cluster.create("wide", 1, 4, 0).refusal().message());
+    }
+
+    @Test
+    @DisplayName("a name has up to 249 characters, but only 200 while a node runs an older release")
+    void longNames() {
+        VirtualCluster old = FeatureLevelTest.ofTheFirstRelease(3);
+        cluster.run(3_000);
+
+        cluster.append(cluster.topic("x".repeat(249)), plain("a"));
+        assertEquals(
+                Reason.INVALID_ARGUMENT,
+                cluster.create("x".repeat(250), 1, 3, 0).refusal().reason());
+        old.topic("x".repeat(200));
+        assertEquals(
+                Reason.FEATURE_NOT_ENABLED,
+                old.create("x".repeat(201), 1, 3, 0).refusal().reason());
     }
 
     @Test

@@ -108,10 +108,15 @@ public final class ClusterAdmin implements AsyncAdmin {
         int replicationFactor = request.getReplicationFactor();
         return describeTopic(request.getTopic()).thenCompose(existing -> {
             boolean asAsked = (partitions == 0 || existing.partitions().size() == partitions)
-                    && (replicationFactor == 0 || existing.replicationFactor() == replicationFactor)
+                    && (replicationFactor == 0 || existing.replicationFactor() == roundedUp(replicationFactor))
                     && hasSettings(existing, request);
             return asAsked ? completedFuture(existing) : failedFuture(refusal);
         });
+    }
+
+    /** The cluster gives each partition an odd number of replicas. */
+    private static int roundedUp(int replicationFactor) {
+        return replicationFactor | 1;
     }
 
     /** Only a node can read a value such as "7d". So a value by name counts only if the answer has the same text. */
@@ -195,7 +200,8 @@ public final class ClusterAdmin implements AsyncAdmin {
                         request.setGroupId(id).build()))
                 .thenApply(response -> {
                     // An older node skips a field that it does not know, and reports success.
-                    if (replicationFactor != 0 && response.getTopic().getReplicationFactor() != replicationFactor) {
+                    if (replicationFactor != 0
+                            && response.getTopic().getReplicationFactor() != roundedUp(replicationFactor)) {
                         boolean onlyReplicas = partitions == 0 && options.equals(TopicOptions.NONE);
                         throw Failure.refusal(
                                         "FEATURE_NOT_ENABLED",

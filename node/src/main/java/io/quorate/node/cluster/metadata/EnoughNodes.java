@@ -23,6 +23,18 @@ final class EnoughNodes {
         return Optional.of(refusal(message, nodes, replicationFactor));
     }
 
+    /** Like {@link #forReplicas}, for the number that a client has asked for. */
+    static Optional<Refusal> forRequest(int replicationFactor, int nodes) {
+        int replicas = MetadataLimits.replicasFor(replicationFactor);
+        if (replicas == replicationFactor || replicas <= nodes) {
+            return forReplicas(replicas, nodes);
+        }
+        String message = "a replication factor of " + replicationFactor + " is rounded up to " + replicas
+                + " and needs as many nodes, the cluster has " + nodes + "; ask for "
+                + MetadataLimits.largestReplicationFactor(nodes) + ", or add nodes";
+        return Optional.of(refusal(message, nodes, replicas));
+    }
+
     /** @param rest how many nodes stay */
     static Optional<Refusal> without(NodeId node, int rest, Collection<TopicState> topics) {
         Optional<TopicState> tooWide = topics.stream()

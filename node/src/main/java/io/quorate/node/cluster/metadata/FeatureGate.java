@@ -27,6 +27,15 @@ record FeatureGate(MetadataStateMachine registry, Peers peers) {
         return Optional.of(soon ? refusal.retryAfter(RETRY_MILLIS) : refusal);
     }
 
+    /** Refuses a name that some node would not serve. */
+    Optional<Refusal> whyTooLong(String topic) {
+        return topic.length() <= TopicName.MAX_LENGTH_AT_LEVEL_1
+                ? Optional.empty()
+                : whyNotOn(
+                        Feature.LONG_TOPIC_NAMES,
+                        "topic names of more than " + TopicName.MAX_LENGTH_AT_LEVEL_1 + " characters");
+    }
+
     /** Refuses the first of these settings that some node would drop. */
     Optional<Refusal> whyNotKnown(TopicSettings.Change settings) {
         return settings.values().keySet().stream()

@@ -33,6 +33,11 @@ public final class MetadataLimits {
         return largestReplicationFactor(Math.min(DEFAULT_REPLICATION_FACTOR, nodes));
     }
 
+    /** Rounds up to an odd number. An even number of replicas tolerates no more failures than one replica fewer. */
+    static int replicasFor(int replicationFactor) {
+        return replicationFactor | 1;
+    }
+
     /** Returns the largest odd number that does not exceed the number of nodes. */
     static int largestReplicationFactor(int nodes) {
         return nodes % 2 == 1 ? nodes : nodes - 1;

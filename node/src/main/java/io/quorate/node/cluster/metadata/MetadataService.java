@@ -39,6 +39,7 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Runs the metadata group on this node. It holds the registry and, on the leader, proposes changes to it.
@@ -202,41 +203,65 @@ public final class MetadataService implements ReplicaListener {
 
     // ---- changes
 
-    /** Creates a topic. A value of 0 selects the default. */
+    /** Creates a topic. A value of 0 selects the default, and an even number of replicas is rounded up. */
     public void createTopic(
             String topic, int partitions, int replicationFactor, TopicSettings settings, Consumer<Outcome> answer) {
+        planTopic(topic, partitions, replicationFactor, settings, this::whyNotLeading)
+                .ifOkOrElse(
+                        copies -> create(topic, partitions, copies, settings, answer),
+                        why -> answer.accept(new Outcome.Refused(why)));
+    }
+
+    /** Checks a {@link #createTopic} against the registry of any node. Returns the number of replicas. */
+    public Result<Integer> checkCreation(String topic, int partitions, int replicationFactor, TopicSettings settings) {
+        return planTopic(topic, partitions, replicationFactor, settings, Optional::empty)
+                .flatMap(copies -> machine.topic(topic).isPresent()
+                        ? new Result.Refused<>(MetadataStateMachine.topicExists(topic))
+                        : new Result.Ok<>(copies));
+    }
+
+    private Result<Integer> planTopic(
+            String topic,
+            int partitions,
+            int replicationFactor,
+            TopicSettings settings,
+            Supplier<Optional<Refusal>> whyNotHere) {
         int nodes = reconciler.holders().size();
-        int copies = replicationFactor != 0 ? replicationFactor : MetadataLimits.defaultReplicationFactor(nodes);
-        TopicName.checkChangeable(topic)
-                .or(() -> checkReplicationFactor(copies))
-                .ifPresentOrElse(
-                        invalid -> answer.accept(new Outcome.Refused(invalid)),
-                        () -> create(topic, partitions, copies, settings, answer));
+        int asked = replicationFactor != 0 ? replicationFactor : MetadataLimits.defaultReplicationFactor(nodes);
+        int count = partitions != 0 ? partitions : 1;
+        Optional<Refusal> refusal = TopicName.checkChangeable(topic)
+                .or(() -> checkReplicationFactor(asked))
+                .or(() -> checkMaxBatchBytes(settings.asChange()))
+                .or(() -> checkAtLeastOne(count))
+                .or(whyNotHere)
+                // These come last, because the registry of a node that does not lead may be behind.
+                .or(() -> features.whyTooLong(topic))
+                .or(() -> EnoughNodes.forRequest(asked, nodes))
+                .or(() -> whyNoPlace(count, settings));
+        return refusal.isPresent()
+                ? new Result.Refused<>(refusal.get())
+                : new Result.Ok<>(MetadataLimits.replicasFor(asked));
     }
 
     /** Creates a topic whose replication follows the size of the cluster. Only if its feature is on. */
     public void createInternalTopic(
             InternalTopic topic, int partitions, TopicSettings settings, Consumer<Outcome> answer) {
         int copies = MetadataLimits.groupsReplicationFactor(reconciler.holders().size());
-        create(topic.topic(), partitions, copies, settings, answer);
+        whyNotLeading()
+                .or(() -> whyNoPlace(partitions, settings))
+                .ifPresentOrElse(
+                        why -> answer.accept(new Outcome.Refused(why)),
+                        () -> create(topic.topic(), partitions, copies, settings, answer));
+    }
+
+    private Optional<Refusal> whyNoPlace(int partitions, TopicSettings settings) {
+        return features.whyNotKnown(settings.asChange())
+                .or(() -> machine.tooManyPartitions(0, partitions))
+                .or(this::whyNoRoom);
     }
 
     private void create(String topic, int partitions, int copies, TopicSettings settings, Consumer<Outcome> answer) {
-        int nodes = reconciler.holders().size();
-        int count = partitions != 0 ? partitions : 1;
-        Optional<Refusal> refusal = checkMaxBatchBytes(settings.asChange())
-                .or(() -> checkAtLeastOne(count))
-                .or(this::whyNotLeading)
-                // Only the leader checks these, because another node's registry may be behind.
-                .or(() -> features.whyNotKnown(settings.asChange()))
-                .or(() -> EnoughNodes.forReplicas(copies, nodes))
-                .or(() -> machine.tooManyPartitions(0, count))
-                .or(this::whyNoRoom);
-        if (refusal.isPresent()) {
-            answer.accept(new Outcome.Refused(refusal.get()));
-        } else {
-            propose(new Change.CreateTopic(topic, copies, settings, place(count, copies)), answer);
-        }
+        propose(new Change.CreateTopic(topic, copies, settings, place(Math.max(1, partitions), copies)), answer);
     }
 
     /**
@@ -278,30 +303,39 @@ public final class MetadataService implements ReplicaListener {
             answer.accept(new Outcome.Refused(PartitionRefusals.unknownTopic(topic)));
             return;
         }
+        Optional<Refusal> refusal = whyNotAltered(existing.get(), settings, partitions, replicationFactor);
+        if (refusal.isPresent()) {
+            answer.accept(new Outcome.Refused(refusal.get()));
+            return;
+        }
         int before = existing.get().partitions().size();
+        int replicas = replicationFactor == 0 ? 0 : MetadataLimits.replicasFor(replicationFactor);
+        List<List<NodeId>> added = place(
+                partitions == 0 ? 0 : partitions - before,
+                replicas != 0 ? replicas : existing.get().replicationFactor());
+        propose(new Change.AlterTopic(topic, groupId, settings, before, added, replicas), answer);
+    }
+
+    /** Checks an {@link #alterTopic} against the registry of any node. */
+    public Optional<Refusal> whyNotAltered(
+            TopicState topic, TopicSettings.Change settings, int partitions, int replicationFactor) {
+        int before = topic.partitions().size();
         int added = partitions == 0 ? 0 : partitions - before;
         Optional<Refusal> wrongCount = added < 0
                 ? Optional.of(invalid(
                         "partitions",
-                        "topic \"" + topic + "\" has " + before + (before == 1 ? " partition" : " partitions")
+                        "topic \"" + topic.name() + "\" has " + before + (before == 1 ? " partition" : " partitions")
                                 + "; their number can only grow, not become " + partitions))
                 : machine.tooManyPartitions(before, added);
-        int copies = replicationFactor != 0 ? replicationFactor : existing.get().replicationFactor();
-        Optional<Refusal> refusal = wrongCount
+        int copies = replicationFactor != 0 ? replicationFactor : topic.replicationFactor();
+        return wrongCount
                 .or(() -> features.whyNotKnown(settings))
                 .or(() -> replicationFactor == 0
                         ? Optional.empty()
                         : features.whyNotOn(Feature.REPLICA_COUNT, "changes of the number of replicas"))
                 .or(() -> replicationFactor == 0 && added == 0
                         ? Optional.empty()
-                        : EnoughNodes.forReplicas(copies, reconciler.holders().size()));
-        if (refusal.isPresent()) {
-            answer.accept(new Outcome.Refused(refusal.get()));
-            return;
-        }
-        propose(
-                new Change.AlterTopic(topic, groupId, settings, before, place(added, copies), replicationFactor),
-                answer);
+                        : EnoughNodes.forRequest(copies, reconciler.holders().size()));
     }
 
     /** @param groupId the expected group id of partition 0; 0 matches any */
@@ -443,13 +477,10 @@ public final class MetadataService implements ReplicaListener {
     }
 
     private static Optional<Refusal> checkReplicationFactor(int replicationFactor) {
-        if (replicationFactor < 1 || replicationFactor % 2 == 0) {
-            return Optional.of(invalid(
-                    "replication_factor",
-                    "a replication factor is odd and at least 1, not " + replicationFactor
-                            + ": an even one costs a copy and tolerates no further failure"));
-        }
-        return Optional.empty();
+        return replicationFactor < 1
+                ? Optional.of(
+                        invalid("replication_factor", "a replication factor is at least 1, not " + replicationFactor))
+                : Optional.empty();
     }
 
     private Optional<Refusal> checkMaxBatchBytes(TopicSettings.Change settings) {

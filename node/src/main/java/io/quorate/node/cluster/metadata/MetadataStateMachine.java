@@ -440,7 +440,7 @@ public final class MetadataStateMachine implements StateMachine {
         return created;
     }
 
-    private static Refusal topicExists(String topic) {
+    static Refusal topicExists(String topic) {
         return Refusal.of(Reason.TOPIC_EXISTS, "topic \"" + topic + "\" exists already")
                 .with("topic", topic);
     }

@@ -7,9 +7,12 @@ import io.quorate.node.api.Refusal.Reason;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Checks topic names. A name has 1 to 200 characters of {@code [A-Za-z0-9._-]} and is neither "." nor "..". */
+/** Checks topic names. A name has 1 to 249 characters of {@code [A-Za-z0-9._-]} and is neither "." nor "..". */
 public final class TopicName {
-    public static final int MAX_LENGTH = 200;
+    public static final int MAX_LENGTH = 249;
+
+    /** A node below feature level 2 refuses every request about a topic with a longer name. */
+    static final int MAX_LENGTH_AT_LEVEL_1 = 200;
 
     /** How many characters of an invalid name the refusal quotes. */
     private static final int QUOTED_LENGTH = 40;

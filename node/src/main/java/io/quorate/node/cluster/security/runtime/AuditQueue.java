@@ -18,7 +18,9 @@ import java.util.Locale;
  */
 final class AuditQueue {
     static final int MAX_BYTES = 2 << 20;
-    static final int MAX_FIELD_LENGTH = 256;
+    /** Has room for the longest name of a topic or group, with its kind. */
+    static final int MAX_FIELD_LENGTH = 288;
+
     private static final int MAX_DETAIL_LENGTH = 4_096;
     /** A batch ends with the record that crosses this size. A record is below 32 KiB, so it fits the topic's limit. */
     private static final int BATCH_BYTES = 16 << 10;
