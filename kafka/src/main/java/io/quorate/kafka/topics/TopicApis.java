@@ -3,10 +3,15 @@ package io.quorate.kafka.topics;
 
 import io.quorate.kafka.wire.Apis;
 import io.quorate.node.protocol.port.Protocol;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.MetadataRequestData;
 
 /** Lists the APIs that show nodes and topics, and that create and delete topics. */
 public final class TopicApis {
     private TopicApis() {}
 
-    public static void addTo(Apis apis, Protocol.Host host) {}
+    public static void addTo(Apis apis, Protocol.Host host) {
+        apis.add(MetadataRequestData.class, 0, 13, new Metadata(host)::serve);
+        apis.add(DescribeClusterRequestData.class, 0, 2, new DescribeCluster(host)::serve);
+    }
 }

@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
 public record HostPort(String host, int port) {
     private static final Pattern FORM =
             Pattern.compile("(?:\\[([0-9A-Fa-f:.%]{2,64})]|([A-Za-z0-9._-]{1,253})):(\\d{1,5})");
+    private static final Pattern LOOPBACK = Pattern.compile("127(\\.\\d+){3}|(::|(0:){7})1(%.*)?");
 
     public HostPort {
         if (port < 1 || port > 65_535) {
@@ -43,6 +44,11 @@ public record HostPort(String host, int port) {
     /** Whether the address means all interfaces of this machine. Other machines cannot connect to such an address. */
     public boolean isWildcard() {
         return host.equals("0.0.0.0") || host.equals("::");
+    }
+
+    /** Whether the host means the machine on which it is used. Other names for that are not resolved. */
+    public boolean isLoopback() {
+        return host.equalsIgnoreCase("localhost") || LOOPBACK.matcher(host).matches();
     }
 
     @Override

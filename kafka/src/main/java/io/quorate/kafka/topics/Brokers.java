@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.topics;
+
+import io.quorate.node.api.Topology;
+import io.quorate.node.config.HostPort;
+import io.quorate.node.door.Door;
+import io.quorate.node.protocol.port.Protocol;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Shows nodes as Kafka's brokers. A broker's id is the id of its node. Event loop only. */
+public final class Brokers {
+    /** The id of no broker. */
+    public static final int NONE = -1;
+
+    private static final long REGISTRY_GROUP_ID = 0;
+
+    /** Several times the nodes of a cluster, which may change their addresses. */
+    private static final int MAX_PARSED = 64;
+
+    /** A node with an open Kafka port, at the address that it advertises. */
+    public record Broker(int id, String host, int port) {}
+
+    public record Leader(Broker broker, int epoch) {}
+
+    private final Door door;
+    private final int self;
+    private final Map<String, Optional<HostPort>> parsed = new LinkedHashMap<>();
+
+    public Brokers(Protocol.Host host) {
+        this.door = host.door();
+        this.self = host.settings().nodeId().value();
+    }
+
+    /** Empty if the node is unknown, or has no Kafka port. */
+    public Optional<Broker> of(int nodeId) {
+        return door.topology().flatMap(known -> broker(nodeId, known.kafkaAddress(nodeId)));
+    }
+
+    /** Empty if this node has contact with no leader of the partition, or the leader has no Kafka port. */
+    public Optional<Leader> leaderOf(String topic, int partition) {
+        return door.topology().flatMap(known -> {
+            long groupId = known.groupIdOf(topic, partition);
+            Topology.Leader leader = groupId == 0 ? Topology.Leader.UNKNOWN : known.leaderOf(groupId);
+            return of(leader.nodeId()).map(broker -> new Leader(broker, epochOf(leader.generation())));
+        });
+    }
+
+    /** Returns the leader epoch for a generation. */
+    public static int epochOf(long generation) {
+        return (int) Math.min(generation, Integer.MAX_VALUE);
+    }
+
+    /**
+     * Returns the brokers that clients should use: those in contact. A node that is cut off lists all, because a client
+     * forgets the brokers that are missing from an answer, and would never leave this node.
+     */
+    List<Broker> listed(Topology topology) {
+        return list(topology, isCutOff(topology));
+    }
+
+    List<Broker> list(Topology topology, boolean alsoOutOfContact) {
+        List<Broker> brokers = new ArrayList<>();
+        for (Topology.Member member : topology.members()) {
+            if (member.inContact() || alsoOutOfContact) {
+                broker(member.nodeId(), member.kafkaAddress()).ifPresent(brokers::add);
+            }
+        }
+        return brokers;
+    }
+
+    /** Returns the registry's leader if clients can reach it. Otherwise this node passes their requests on. */
+    int controller(Topology topology) {
+        return of(topology.leaderOf(REGISTRY_GROUP_ID).nodeId()).map(Broker::id).orElse(self);
+    }
+
+    static boolean hasRegistryLeader(Topology topology) {
+        return topology.leaderOf(REGISTRY_GROUP_ID).nodeId() != 0;
+    }
+
+    /** Whether this node has no contact with a majority. */
+    static boolean isCutOff(Topology topology) {
+        List<Topology.Member> members = topology.members();
+        return members.stream().filter(Topology.Member::inContact).count() <= members.size() / 2;
+    }
+
+    private Optional<Broker> broker(int nodeId, String address) {
+        if (parsed.size() == MAX_PARSED) {
+            parsed.clear();
+        }
+        return parsed.computeIfAbsent(address, HostPort::tryParse).map(at -> new Broker(nodeId, at.host(), at.port()));
+    }
+}

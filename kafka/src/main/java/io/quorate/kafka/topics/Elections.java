@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.topics;
+
+import io.quorate.node.api.ClusterView.PartitionView;
+import io.quorate.node.api.ClusterView.TopicView;
+import io.quorate.node.api.Topology;
+import io.quorate.node.cluster.metadata.MetadataLimits;
+import io.quorate.node.seam.EventLoop;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Holds requests while their partitions elect leaders. A client that hears of no leader backs off for up to a second,
+ * which is many times as long as an election takes.
+ *
+ * <p>Nobody waits for a partition whose majority is out of contact, or that has had its second without a result. Event
+ * loop only.
+ */
+final class Elections {
+    static final long HOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long LOOK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+    /** A generation in which a request has found no leader, and the end of the wait for one. */
+    private record Vacancy(long generation, long untilNanos) {}
+
+    /** @param groupIds the partitions for which the request still waits */
+    private record Held(Topology topology, ArrayDeque<Long> groupIds, long untilNanos, Runnable then) {}
+
+    private final EventLoop loop;
+    private final Map<Long, Vacancy> vacancies = new LinkedHashMap<>();
+    private List<Held> held = new ArrayList<>();
+
+    Elections(EventLoop loop) {
+        this.loop = loop;
+    }
+
+    /**
+     * @param inContact the ids of the nodes with which this node has contact
+     * @param then runs when the elections in these topics are over, or their time is
+     * @return false if there is nothing to wait for; {@code then} does not run in that case
+     */
+    boolean hold(List<TopicView> topics, Topology topology, Set<Integer> inContact, Runnable then) {
+        long now = loop.clock().nanoTime();
+        long longestNanos = 0;
+        ArrayDeque<Long> electing = new ArrayDeque<>();
+        for (TopicView topic : topics) {
+            for (PartitionView partition : topic.partitions()) {
+                if (partition.leaderId() == 0 && hasQuorum(partition, inContact)) {
+                    long leftNanos = vacancyOf(partition, now).untilNanos() - now;
+                    if (leftNanos > 0) {
+                        electing.add(partition.groupId());
+                        longestNanos = Math.max(longestNanos, leftNanos);
+                    }
+                } else if (!vacancies.isEmpty()) {
+                    vacancies.remove(partition.groupId());
+                }
+            }
+        }
+        if (electing.isEmpty()) {
+            return false;
+        }
+        keep(new Held(topology, electing, now + longestNanos, then));
+        return true;
+    }
+
+    private static boolean hasQuorum(PartitionView partition, Set<Integer> inContact) {
+        return partition.replicas().stream().filter(inContact::contains).count()
+                > partition.replicas().size() / 2;
+    }
+
+    private Vacancy vacancyOf(PartitionView partition, long now) {
+        Vacancy known = vacancies.get(partition.groupId());
+        if (known == null || known.generation() != partition.generation()) {
+            // Only deleted partitions can make the map larger.
+            if (vacancies.size() > MetadataLimits.MAX_PARTITIONS) {
+                vacancies.clear();
+            }
+            known = new Vacancy(partition.generation(), now + HOLD_NANOS);
+            vacancies.put(partition.groupId(), known);
+        }
+        return known;
+    }
+
+    private void keep(Held request) {
+        if (held.isEmpty()) {
+            loop.schedule(LOOK_EVERY_NANOS, this::look);
+        }
+        held.add(request);
+    }
+
+    /** Looks only up to a request's first partition without a leader, so a look costs little. */
+    private void look() {
+        List<Held> all = held;
+        held = new ArrayList<>();
+        for (Held request : all) {
+            ArrayDeque<Long> groupIds = request.groupIds();
+            while (!groupIds.isEmpty()
+                    && request.topology().leaderOf(groupIds.element()).nodeId() != 0) {
+                vacancies.remove(groupIds.remove());
+            }
+            if (groupIds.isEmpty() || loop.clock().nanoTime() - request.untilNanos() >= 0) {
+                request.then().run();
+            } else {
+                keep(request);
+            }
+        }
+    }
+}
