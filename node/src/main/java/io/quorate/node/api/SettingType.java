@@ -73,7 +73,7 @@ public record SettingType<T>(Kind kind, String limits, Function<String, T> parse
             }
             return bytes;
         };
-        return new SettingType<>(kindUpTo(max), limits, parse, SettingType::readLimit);
+        return new SettingType<>(kindUpTo(max), limits, parse, Long::valueOf);
     }
 
     static SettingType<Long> millis() {
@@ -91,11 +91,16 @@ public record SettingType<T>(Kind kind, String limits, Function<String, T> parse
             }
             return duration.toMillis();
         };
-        return new SettingType<>(Kind.LONG, "milliseconds or a duration, 0 or more", parse, SettingType::readLimit);
+        return new SettingType<>(Kind.LONG, "milliseconds or a duration, 0 or more", parse, Long::valueOf);
     }
 
-    private static Long readLimit(String stored) {
-        return stored.equals(TopicSettings.NO_LIMIT) ? Long.valueOf(0) : Long.valueOf(stored);
+    /** Also takes {@link TopicSettings#NO_LIMIT}, which reads as 0. */
+    static SettingType<Long> orNoLimit(SettingType<Long> limit) {
+        return new SettingType<>(
+                limit.kind,
+                limit.limits + ", or -1",
+                text -> text.equals(TopicSettings.NO_LIMIT) ? Long.valueOf(text) : limit.parse.apply(text),
+                stored -> Math.max(0, limit.read.apply(stored)));
     }
 
     /** A whole number without a unit. */

@@ -6,6 +6,7 @@ import static io.quorate.node.api.SettingType.list;
 import static io.quorate.node.api.SettingType.millis;
 import static io.quorate.node.api.SettingType.number;
 import static io.quorate.node.api.SettingType.oneOf;
+import static io.quorate.node.api.SettingType.orNoLimit;
 import static io.quorate.node.api.SettingType.ratio;
 import static io.quorate.node.api.SettingType.size;
 import static io.quorate.node.api.SettingType.text;
@@ -42,19 +43,19 @@ public record TopicSetting<T>(
 
     public static final TopicSetting<Long> RETENTION_BYTES = row(
             "retention.bytes",
-            size(Long.MAX_VALUE),
+            orNoLimit(size(Long.MAX_VALUE)),
             0L,
             Right.DELETE,
             Feature.FIRST_TOPIC_SETTINGS,
-            "The oldest segments of a partition are deleted as long as this much remains. 0: no limit.");
+            "The oldest segments of a partition are deleted as long as this much remains. 0 or -1: no limit.");
 
     public static final TopicSetting<Long> RETENTION_MS = row(
             "retention.ms",
-            millis(),
+            orNoLimit(millis()),
             0L,
             Right.DELETE,
             Feature.FIRST_TOPIC_SETTINGS,
-            "Older records may be deleted, one segment of the log at a time. 0: no limit.");
+            "Older records may be deleted, one segment of the log at a time. 0 or -1: no limit.");
 
     /** Needs the right to delete, because a change from {@code compact} switches retention on. */
     public static final TopicSetting<String> CLEANUP_POLICY = row(

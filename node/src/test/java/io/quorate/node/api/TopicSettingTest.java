@@ -72,6 +72,7 @@ class TopicSettingTest {
     @ParameterizedTest(name = "{0}={1}")
     @CsvSource({
         "retention.ms, 7d, 604800000",
+        "retention.ms, -1, -1",
         "retention.ms, 0060000, 60000",
         "retention.ms, 9223372036854775807, 9223372036854775807",
         "retention.bytes, 1.5KiB, 1536",
@@ -94,7 +95,7 @@ class TopicSettingTest {
                 "retention_ms    | 7d                  | did you mean \"retention.ms\"?",
                 "RETENTION.MS    | 7d                  | did you mean \"retention.ms\"?",
                 "colour          | red                 | is unknown: a topic has ",
-                "retention.ms    | -1                  | it takes milliseconds or a duration, 0 or more",
+                "retention.ms    | -2                  | it takes milliseconds or a duration, 0 or more",
                 "retention.ms    | 0.4ms               | is not a whole number of milliseconds",
                 "retention.ms    | 9223372036854775808 | is too large",
                 "retention.bytes | lots                | write 65536, 64KiB",
