@@ -38,9 +38,10 @@ services:
       QUORATE_NODE_ID: "1"
       QUORATE_CLIENT_LISTEN: 0.0.0.0:7400
       QUORATE_CLIENT_ADVERTISE: ${SECURE_HOST:?run deploy/secure first}:7400
+      QUORATE_KAFKA_LISTEN: 0.0.0.0:19092
       QUORATE_TLS_CERT_FILE: /etc/quorate/node-1.crt
       QUORATE_TLS_KEY_FILE: /etc/quorate/node-1.key
-    ports: ["${SECURE_BIND:-127.0.0.1}:7400:7400", "${SECURE_BIND:-127.0.0.1}:7600:7600"]
+    ports: ["${SECURE_BIND:-127.0.0.1}:7400:7400", "${SECURE_BIND:-127.0.0.1}:7600:7600", "${SECURE_BIND:-127.0.0.1}:19092:19092"]
     volumes: ["secure-n1:/var/lib/quorate", "./secrets/n1:/etc/quorate:ro,z"]
 
   n2:
@@ -50,9 +51,10 @@ services:
       QUORATE_NODE_ID: "2"
       QUORATE_CLIENT_LISTEN: 0.0.0.0:7401
       QUORATE_CLIENT_ADVERTISE: ${SECURE_HOST:?run deploy/secure first}:7401
+      QUORATE_KAFKA_LISTEN: 0.0.0.0:19093
       QUORATE_TLS_CERT_FILE: /etc/quorate/node-2.crt
       QUORATE_TLS_KEY_FILE: /etc/quorate/node-2.key
-    ports: ["${SECURE_BIND:-127.0.0.1}:7401:7401", "${SECURE_BIND:-127.0.0.1}:7601:7600"]
+    ports: ["${SECURE_BIND:-127.0.0.1}:7401:7401", "${SECURE_BIND:-127.0.0.1}:7601:7600", "${SECURE_BIND:-127.0.0.1}:19093:19093"]
     volumes: ["secure-n2:/var/lib/quorate", "./secrets/n2:/etc/quorate:ro,z"]
 
   n3:
@@ -62,9 +64,10 @@ services:
       QUORATE_NODE_ID: "3"
       QUORATE_CLIENT_LISTEN: 0.0.0.0:7402
       QUORATE_CLIENT_ADVERTISE: ${SECURE_HOST:?run deploy/secure first}:7402
+      QUORATE_KAFKA_LISTEN: 0.0.0.0:19094
       QUORATE_TLS_CERT_FILE: /etc/quorate/node-3.crt
       QUORATE_TLS_KEY_FILE: /etc/quorate/node-3.key
-    ports: ["${SECURE_BIND:-127.0.0.1}:7402:7402", "${SECURE_BIND:-127.0.0.1}:7602:7600"]
+    ports: ["${SECURE_BIND:-127.0.0.1}:7402:7402", "${SECURE_BIND:-127.0.0.1}:7602:7600", "${SECURE_BIND:-127.0.0.1}:19094:19094"]
     volumes: ["secure-n3:/var/lib/quorate", "./secrets/n3:/etc/quorate:ro,z"]
 
 networks:

@@ -2,6 +2,7 @@
 # Clients of the host use quorate://127.0.0.1:7400,127.0.0.1:7401,127.0.0.1:7402: every node listens on the port that it
 # advertises, so its address means the same inside and outside. Peers reach each other by service name.
 # HTTP, health and metrics are at 127.0.0.1:7600, 7601 and 7602.
+# Kafka's clients use 127.0.0.1:19092, 19093 and 19094, so a Kafka on this machine can keep its port.
 # Nothing here is encrypted or authenticated, so ports are published on the loopback interface only.
 # docker-compose.secure.yml has TLS and logins.
 
@@ -35,7 +36,8 @@ services:
       QUORATE_NODE_ID: "1"
       QUORATE_CLIENT_LISTEN: 0.0.0.0:7400
       QUORATE_CLIENT_ADVERTISE: 127.0.0.1:7400
-    ports: ["127.0.0.1:7400:7400", "127.0.0.1:7600:7600"]
+      QUORATE_KAFKA_LISTEN: 0.0.0.0:19092
+    ports: ["127.0.0.1:7400:7400", "127.0.0.1:7600:7600", "127.0.0.1:19092:19092"]
     volumes: ["n1:/var/lib/quorate"]
 
   n2:
@@ -45,7 +47,8 @@ services:
       QUORATE_NODE_ID: "2"
       QUORATE_CLIENT_LISTEN: 0.0.0.0:7401
       QUORATE_CLIENT_ADVERTISE: 127.0.0.1:7401
-    ports: ["127.0.0.1:7401:7401", "127.0.0.1:7601:7600"]
+      QUORATE_KAFKA_LISTEN: 0.0.0.0:19093
+    ports: ["127.0.0.1:7401:7401", "127.0.0.1:7601:7600", "127.0.0.1:19093:19093"]
     volumes: ["n2:/var/lib/quorate"]
 
   n3:
@@ -55,7 +58,8 @@ services:
       QUORATE_NODE_ID: "3"
       QUORATE_CLIENT_LISTEN: 0.0.0.0:7402
       QUORATE_CLIENT_ADVERTISE: 127.0.0.1:7402
-    ports: ["127.0.0.1:7402:7402", "127.0.0.1:7602:7600"]
+      QUORATE_KAFKA_LISTEN: 0.0.0.0:19094
+    ports: ["127.0.0.1:7402:7402", "127.0.0.1:7602:7600", "127.0.0.1:19094:19094"]
     volumes: ["n3:/var/lib/quorate"]
 
 networks:

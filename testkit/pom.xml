@@ -23,6 +23,13 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-kafka</artifactId>
       <scope>runtime</scope>
+      <exclusions>
+        <!-- The application may bring another version. The nodes get theirs from KafkaClassLoader. -->
+        <exclusion>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-clients</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <!-- The application brings its own JUnit, or uses TestCluster without one. -->
@@ -39,6 +46,24 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>kafka-clients</id>
+            <phase>generate-resources</phase>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <artifact>org.apache.kafka:kafka-clients:${kafka.version}</artifact>
+              <outputDirectory>${project.build.outputDirectory}/io/quorate/testkit</outputDirectory>
+              <stripVersion>true</stripVersion>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>

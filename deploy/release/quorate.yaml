@@ -41,6 +41,10 @@ data:
 # auth:
 #   admin_file: /etc/quorate/admin
 
+# For Kafka's clients. This port follows tls.mode, and knows the same users.
+# kafka:
+#   listen: 127.0.0.1:9092
+
 # For curl and browsers, with /health and /metrics. This port allows all that the client port allows.
 # http:
 #   listen: 127.0.0.1:7600

@@ -53,7 +53,7 @@ final class TrainingVerb extends Verb {
         List<QuorateServer> servers = new ArrayList<>();
         Path directory = temporaryDirectory();
         try {
-            List<Integer> ports = LoopbackPorts.check(Collections.nCopies(3 * NODES, 0));
+            List<Integer> ports = LoopbackPorts.check(Collections.nCopies(4 * NODES, 0));
             for (int node = 1; node <= NODES; node++) {
                 servers.add(QuorateServer.start(ServerOptions.of(config(node, ports, directory), failure -> {})));
             }
@@ -91,6 +91,7 @@ final class TrainingVerb extends Verb {
                             "node.id: " + node,
                             "client.listen: " + LoopbackPorts.HOST + ":" + ports.get(node - 1),
                             "http.listen: " + LoopbackPorts.HOST + ":" + ports.get(2 * NODES + node - 1),
+                            "kafka.listen: " + LoopbackPorts.HOST + ":" + ports.get(3 * NODES + node - 1),
                             "log.zero_ahead_bytes: 64KiB"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);

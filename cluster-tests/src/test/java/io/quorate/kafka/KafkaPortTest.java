@@ -1,10 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.quorate.testkit.TestCluster;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -15,6 +28,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 @Tag("kafka")
 @DisplayName("The Kafka port")
@@ -44,6 +60,73 @@ class KafkaPortTest {
                 assertEquals(0, client.receive(ApiVersionsResponseData.class).errorCode(), "version " + version);
             }
         }
+    }
+
+    static Stream<Arguments> badInput() {
+        return Stream.of(
+                arguments("a negative length", hex("ffffffff")),
+                arguments("a length of 2 GiB", hex("7fffffff")),
+                arguments("a frame that is too short for a header", hex("00000002")),
+                arguments("an unknown API, before the rest of its frame", hex("00100000" + "7fff0000")),
+                arguments("an API of transactions", hex("00000040" + "001a0000")),
+                arguments("a version from the future", hex("00000040" + "00030063")),
+                arguments("a large ApiVersions before a login", hex("00100000" + "00120000")),
+                arguments("two billion topics", hex("0000000e" + "00030001" + "00000001" + "ffff" + "7fffffff")),
+                arguments("a client id beyond its frame", hex("0000000a" + "00120000" + "00000001" + "7fff")),
+                arguments("TLS", hex("16030100f5")),
+                arguments("gRPC", "PRI * HTTP/2.0\r\n".getBytes(US_ASCII)));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("badInput")
+    @DisplayName("closes a connection at once, and goes on serving others, after")
+    void refuses(String what, byte[] bytes) {
+        try (RawClient other = new RawClient(cluster.kafkaAddress());
+                RawClient client = new RawClient(cluster.kafkaAddress())) {
+            client.write(bytes);
+
+            // Silence alone would close it after 10 s.
+            assertTimeoutPreemptively(Duration.ofSeconds(8), () -> assertTrue(client.isClosedByNode()));
+            assertServed(other);
+        }
+    }
+
+    @Test
+    @DisplayName("tells an HTTP client which port to use")
+    void http() throws Exception {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + cluster.kafkaAddress() + "/health"))
+                .build();
+
+        HttpResponse<String> response = HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
+
+        assertEquals(400, response.statusCode());
+        assertTrue(response.body().contains("http.listen"), response.body());
+    }
+
+    @Test
+    @DisplayName("serves others while frames that promise 4 GiB together stay unfinished")
+    void falseLengths() {
+        List<RawClient> liars = Stream.generate(() -> new RawClient(cluster.kafkaAddress()))
+                .limit(256)
+                .toList();
+        try (RawClient other = new RawClient(cluster.kafkaAddress())) {
+            liars.forEach(liar -> liar.write(hex("01000000" + "00030001" + "00000001" + "ffff")));
+
+            assertServed(other);
+        } finally {
+            liars.forEach(RawClient::close);
+        }
+    }
+
+    private static void assertServed(RawClient client) {
+        assertEquals(
+                0,
+                client.call(new ApiVersionsRequestData(), 3, ApiVersionsResponseData.class)
+                        .errorCode());
+    }
+
+    private static byte[] hex(String digits) {
+        return HexFormat.of().parseHex(digits);
     }
 
     @Test

@@ -38,10 +38,10 @@ final class NodeRun {
     NodeRun(ServerOptions options) {
         freeEndedRuns();
         CompletableFuture<Seams> real = new CompletableFuture<>();
-        server = QuorateServer.start(options, seams -> {
+        server = KafkaClassLoader.whileStarting(() -> QuorateServer.start(options, seams -> {
             real.complete(seams);
             return killable(seams);
-        });
+        }));
         loop = real.join().loop();
         transport = (GrpcTransport) real.join().transport();
     }

@@ -26,15 +26,23 @@ public final class LoopbackPorts {
      * @throws CliException if a port is in use
      */
     public static List<Integer> check(List<Integer> ports) {
+        return check(ports, List.of());
+    }
+
+    /** @param wishes further ports, which follow in the result; a free port takes the place of each that is in use */
+    public static List<Integer> check(List<Integer> ports, List<Integer> wishes) {
         List<ServerSocket> sockets = new ArrayList<>();
         try {
             List<Integer> bound = new ArrayList<>();
             for (int port : ports) {
-                ServerSocket socket = new ServerSocket();
-                sockets.add(socket);
-                socket.setReuseAddress(true);
-                bind(socket, port);
-                bound.add(socket.getLocalPort());
+                bound.add(bind(sockets, port));
+            }
+            for (int port : wishes) {
+                try {
+                    bound.add(bind(sockets, port));
+                } catch (CliException inUse) {
+                    bound.add(bind(sockets, 0));
+                }
             }
             return bound;
         } catch (IOException e) {
@@ -59,10 +67,13 @@ public final class LoopbackPorts {
         return new InetSocketAddress(HOST, port);
     }
 
-    private static void bind(ServerSocket socket, int port) throws IOException {
-        InetSocketAddress address = address(port);
+    private static int bind(List<ServerSocket> sockets, int port) throws IOException {
+        ServerSocket socket = new ServerSocket();
+        sockets.add(socket);
+        socket.setReuseAddress(true);
         try {
-            socket.bind(address);
+            socket.bind(address(port));
+            return socket.getLocalPort();
         } catch (IOException e) {
             throw new CliException(
                     ExitCode.FAILED,

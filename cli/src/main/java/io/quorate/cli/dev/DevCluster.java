@@ -241,6 +241,7 @@ final class DevCluster {
                         + keys.map(DevTls::variables).orElse("") + "\n         "
                 : "";
         say("http     " + String.join(", ", supervisor.httpAddresses()));
+        say("kafka    " + String.join(",", supervisor.kafkaAddresses()));
         say("try      " + where + "echo hello | quorate append " + topic + "\n         quorate read " + topic
                 + "\n         curl " + keys.map(DevTls::curlArguments).orElse("")
                 + supervisor.httpAddresses().get(0) + "/v1/topics/" + topic

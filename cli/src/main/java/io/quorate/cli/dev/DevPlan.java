@@ -20,13 +20,19 @@ import java.util.TreeMap;
  * @param keys    empty without TLS
  */
 record DevPlan(String clusterId, List<Member> members, Map<String, String> settings, Optional<DevKeys> keys) {
-    record Member(int id, int clientPort, int peerPort, int httpPort) {
+    private static final int KAFKA_PORT = 9092;
+
+    record Member(int id, int clientPort, int peerPort, int httpPort, int kafkaPort) {
         String clientAddress() {
             return LoopbackPorts.HOST + ":" + clientPort;
         }
 
         String httpAddress() {
             return LoopbackPorts.HOST + ":" + httpPort;
+        }
+
+        String kafkaAddress() {
+            return LoopbackPorts.HOST + ":" + kafkaPort;
         }
 
         String peerAddress() {
@@ -36,22 +42,25 @@ record DevPlan(String clusterId, List<Member> members, Map<String, String> setti
 
     /**
      * Assigns ports to the nodes. Node i gets {@code clientPort + i - 1}, {@code peerPort + i - 1} and
-     * {@code httpPort + i - 1}.
+     * {@code httpPort + i - 1}. For Kafka's clients it gets {@code 9092 + i - 1}, or a free port if that one is in use.
      *
      * @param clientPort 0: any free ports
      * @throws io.quorate.cli.base.CliException if a port is in use
      */
     static List<Member> members(int nodes, int clientPort, int peerPort, int httpPort) {
         List<Integer> ports = new ArrayList<>();
+        List<Integer> kafkaPorts = new ArrayList<>();
         for (int i = 0; i < nodes; i++) {
             ports.add(clientPort == 0 ? 0 : clientPort + i);
             ports.add(clientPort == 0 ? 0 : peerPort + i);
             ports.add(clientPort == 0 ? 0 : httpPort + i);
+            kafkaPorts.add(clientPort == 0 ? 0 : KAFKA_PORT + i);
         }
-        List<Integer> bound = LoopbackPorts.check(ports);
+        List<Integer> bound = LoopbackPorts.check(ports, kafkaPorts);
         List<Member> members = new ArrayList<>();
         for (int i = 0; i < nodes; i++) {
-            members.add(new Member(i + 1, bound.get(3 * i), bound.get(3 * i + 1), bound.get(3 * i + 2)));
+            members.add(new Member(
+                    i + 1, bound.get(3 * i), bound.get(3 * i + 1), bound.get(3 * i + 2), bound.get(3 * nodes + i)));
         }
         return members;
     }
@@ -65,11 +74,17 @@ record DevPlan(String clusterId, List<Member> members, Map<String, String> setti
         return settings.getOrDefault("http.listen", member(id).httpAddress());
     }
 
+    /** The address of a node for Kafka's clients. */
+    String kafkaAddress(int id) {
+        return settings.getOrDefault("kafka.listen", member(id).kafkaAddress());
+    }
+
     /** Writes the node's configuration and returns the file. */
     Path writeConfig(Path home, Member member) {
         Map<String, String> values = new TreeMap<>(settings);
         keys.ifPresent(files -> DevTls.settings(files, member.id()).forEach(values::putIfAbsent));
         values.put("http.listen", httpAddress(member.id()));
+        values.put("kafka.listen", kafkaAddress(member.id()));
         values.put("cluster.id", clusterId);
         values.put("node.id", String.valueOf(member.id()));
         values.put("client.listen", member.clientAddress());

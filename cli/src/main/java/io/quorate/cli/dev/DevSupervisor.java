@@ -77,6 +77,12 @@ final class DevSupervisor {
         return DevTls.asAdmin(keys(), clientAddresses());
     }
 
+    List<String> kafkaAddresses() {
+        return plan.members().stream()
+                .map(member -> plan.kafkaAddress(member.id()))
+                .toList();
+    }
+
     List<String> httpAddresses() {
         return plan.members().stream()
                 .map(member -> plan.httpAddress(member.id()))

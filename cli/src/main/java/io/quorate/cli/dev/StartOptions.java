@@ -46,6 +46,7 @@ final class StartOptions {
             paramLabel = "PORT",
             defaultValue = "7400",
             description = "Client port of node 1; the other nodes follow. Ports for peers are 100 higher, for HTTP 200."
+                    + " Kafka's clients get 9092 and up, or free ports if those are in use."
                     + " 0: any free ports. Default: ${DEFAULT-VALUE}.")
     int port;
 

@@ -289,7 +289,7 @@ public final class Connection {
 
     private void start(Apis.Api<?> api, short version, byte[] frame) {
         Request<?> request = new Request<>(this, api, version, frame);
-        memory.take(request.heapBytes() - frame.length);
+        memory.charge(request.heapBytes() - frame.length);
         unanswered.add(request);
         if (api.serves(version)) {
             request.serve();
@@ -348,7 +348,7 @@ public final class Connection {
                 bytes.release();
             } else {
                 activeNanos = loop.clock().nanoTime();
-                inbox.receive(bytes, advance);
+                guard(() -> inbox.receive(bytes, advance));
             }
         }
 

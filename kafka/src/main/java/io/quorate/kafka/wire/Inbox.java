@@ -29,7 +29,7 @@ final class Inbox {
         try {
             serve.run();
             if (fresh.isReadable()) {
-                memory.take(fresh.readableBytes());
+                memory.charge(fresh.readableBytes());
                 kept.add(Unpooled.wrappedBuffer(ByteBufUtil.getBytes(fresh)));
             }
         } finally {

@@ -45,10 +45,6 @@ final class RequestMemory {
         return usedBytes;
     }
 
-    boolean isFull() {
-        return usedBytes >= limitBytes;
-    }
-
     /**
      * @param retry runs when the connection should ask for memory again
      * @param close ends the connection with a reason
@@ -80,10 +76,13 @@ final class RequestMemory {
         }
     }
 
+    private String usage() {
+        return "unanswered requests take " + usedBytes + " bytes on this node, and the limit is " + limitBytes;
+    }
+
     private void closeStalled() {
         long now = loop.clock().nanoTime();
-        String why = "unanswered requests take " + usedBytes + " bytes on this node, the limit is " + limitBytes
-                + ", and this client has finished none for seconds; it should connect again";
+        String why = usage() + "; the client has finished none for seconds, and should connect again";
         Set<Account> all = new LinkedHashSet<>(holders);
         all.addAll(waiting);
         for (Account account : all) {
@@ -126,8 +125,19 @@ final class RequestMemory {
             return granted;
         }
 
-        /** Counts memory that is in use already. */
-        void take(long more) {
+        /**
+         * Counts memory that is in use already, so waiting would not help.
+         *
+         * @throws BadFrameException if the node has exceeded its limit by half
+         */
+        void charge(long more) {
+            take(more);
+            if (usedBytes > limitBytes + limitBytes / 2 && bytes > FREE_BYTES && first != this) {
+                throw new BadFrameException(usage() + "; the client should connect again");
+            }
+        }
+
+        private void take(long more) {
             if (bytes == 0 && more > 0) {
                 holders.add(this);
                 sinceNanos = waiting.contains(this) ? sinceNanos : loop.clock().nanoTime();

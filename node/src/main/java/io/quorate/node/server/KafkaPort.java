@@ -41,7 +41,7 @@ final class KafkaPort {
     KafkaPort(InetSocketAddress address, NettyEventLoop loop, Port clients) {
         this.loop = loop;
         this.clients = clients;
-        this.protocol = ServiceLoader.load(Protocol.class, Protocol.class.getClassLoader())
+        this.protocol = ServiceLoader.load(Protocol.class)
                 .findFirst()
                 .orElseThrow(() -> new ServerStartException(
                         "kafka.listen is set, but the library quorate-kafka is missing; add it to the class path"));

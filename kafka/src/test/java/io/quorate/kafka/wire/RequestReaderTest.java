@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.wire;
+
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("The request reader")
+class RequestReaderTest {
+    private static final int SEEDS = Integer.getInteger("fuzz.seeds", 20_000);
+    private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    /** Lengths and counts are mostly small, or as large as their type allows. */
+    private static final byte[] TELLING_BYTES = {0, 0, 0, 0, 1, 1, 2, 3, 0x7f, -1, -1};
+
+    @Test
+    @DisplayName("reads random bytes as any request or refuses them, and takes little memory either way")
+    void anyBytes() {
+        List<ApiMessageType> apis = Arrays.stream(ApiMessageType.values())
+                .filter(api -> api.lowestSupportedVersion() <= api.highestSupportedVersion(true))
+                .toList();
+        int refused = 0;
+        for (int seed = 0; seed < SEEDS; seed++) {
+            Random random = new Random(seed * 0x9E3779B97F4A7C15L);
+            ApiMessageType api = apis.get(random.nextInt(apis.size()));
+            short version = (short) random.nextInt(api.lowestSupportedVersion(), api.highestSupportedVersion(true) + 1);
+            byte[] frame = new byte[random.nextInt(200)];
+            for (int i = 0; i < frame.length; i++) {
+                frame[i] = TELLING_BYTES[random.nextInt(TELLING_BYTES.length)];
+            }
+            ApiMessage request = api.newRequest();
+            long before = THREADS.getCurrentThreadAllocatedBytes();
+
+            try {
+                new RequestReader(frame).read(request, version);
+            } catch (BadFrameException bad) {
+                refused++;
+            }
+
+            long taken = THREADS.getCurrentThreadAllocatedBytes() - before;
+            assertTrue(taken < 1 << 20, "seed " + seed + " took " + taken + " bytes for " + api);
+        }
+        assertTrue(
+                refused > SEEDS / 20 && refused < SEEDS - SEEDS / 20, refused + " refused: both outcomes must occur");
+    }
+
+    @Test
+    @DisplayName("refuses a frame with a million empty elements, and names the limit")
+    void manyElements() {
+        int topics = 1_000_000;
+        byte[] frame = ByteBuffer.allocate(Integer.BYTES + topics * Short.BYTES)
+                .putInt(topics)
+                .array();
+
+        BadFrameException refusal = assertThrows(
+                BadFrameException.class, () -> new RequestReader(frame).read(new MetadataRequestData(), (short) 1));
+
+        assertTrue(refusal.getMessage().contains(String.valueOf(RequestReader.MAX_FIELDS)), refusal.getMessage());
+    }
+}
