@@ -35,7 +35,7 @@ import org.junit.jupiter.api.TestFactory;
  */
 @DisplayName("The architecture")
 class ArchitectureTest {
-    private static final List<String> MODULES = List.of("wire", "raft", "logstore", "client", "node", "cli");
+    private static final List<String> MODULES = List.of("wire", "raft", "logstore", "client", "node", "kafka", "cli");
 
     /** The floors of a node, from the bottom. Each is one folder, and uses only those before it. */
     private static final List<String> FLOORS = List.of(
@@ -60,6 +60,7 @@ class ArchitectureTest {
     private static final List<String> LOG_STORE = List.of("format", "write", "journal", "recovery", "log", "inspect");
 
     private static final String PROTOCOLS = "io.quorate.node.protocol..";
+    private static final String KAFKA = "io.quorate.kafka..";
 
     /** Methods that show all names, or move records without a quota. */
     private static final List<String> UNGUARDED = List.of(
@@ -257,12 +258,37 @@ class ArchitectureTest {
     }
 
     @TestFactory
+    @DisplayName("Kafka's protocol is a module of its own:")
+    Stream<DynamicTest> kafka() {
+        return Stream.of(
+                rule(
+                        "no other module uses it, or Kafka's classes",
+                        noClasses()
+                                .that()
+                                .resideOutsideOfPackage(KAFKA)
+                                .should()
+                                .dependOnClassesThat()
+                                .resideInAnyPackage(KAFKA, "org.apache.kafka..")),
+                rule(
+                        "it uses only the lowest layer of kafka-clients, which changes least",
+                        noClasses()
+                                .should()
+                                .dependOnClassesThat(resideInAnyPackage("org.apache.kafka..")
+                                        .and(not(resideInAnyPackage(
+                                                "org.apache.kafka.common",
+                                                "org.apache.kafka.common.message",
+                                                "org.apache.kafka.common.protocol",
+                                                "org.apache.kafka.common.record.internal",
+                                                "org.apache.kafka.common.utils.."))))));
+    }
+
+    @TestFactory
     @DisplayName("a protocol reaches the node only through the door:")
     Stream<DynamicTest> door() {
         return Stream.of(
                 rule(
                         "it cannot be given the node or its users, and keeps neither",
-                        noClasses().that().resideInAPackage(PROTOCOLS).should(holdTheNode())),
+                        noClasses().that().resideInAnyPackage(PROTOCOLS, KAFKA).should(holdTheNode())),
                 rule(
                         "only a Grant gives them to it",
                         protocolsCallNone(
@@ -281,7 +307,7 @@ class ArchitectureTest {
                         "only the peer port may name a caller without credentials",
                         noClasses()
                                 .that()
-                                .resideInAPackage(PROTOCOLS)
+                                .resideInAnyPackage(PROTOCOLS, KAFKA)
                                 .and()
                                 .doNotHaveSimpleName("ForwardedCaller")
                                 .should()
@@ -302,7 +328,7 @@ class ArchitectureTest {
     private static ArchRule protocolsCallNone(String what, Predicate<JavaCodeUnitAccess<?>> forbidden) {
         return noClasses()
                 .that()
-                .resideInAPackage(PROTOCOLS)
+                .resideInAnyPackage(PROTOCOLS, KAFKA)
                 .should()
                 .accessTargetWhere(describe(
                         what,

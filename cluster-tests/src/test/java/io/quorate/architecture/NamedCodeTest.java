@@ -43,7 +43,7 @@ class NamedCodeTest {
     private static final Pattern PACKAGE = Pattern.compile("(?m)^\\| `(io\\.quorate\\.[a-z.]+)` \\|");
 
     /** The command and the simulator have too many to list. */
-    private static final List<String> MODULES = List.of("proto", "raft", "log-store", "client", "node");
+    private static final List<String> MODULES = List.of("proto", "raft", "log-store", "client", "node", "kafka");
 
     @Test
     @DisplayName("list every package in docs/internals/architecture.md, and no other")

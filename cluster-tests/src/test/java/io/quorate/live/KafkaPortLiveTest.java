@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.live;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.client.QuorateClient;
+import io.quorate.kafka.RawClient;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("kafka")
+@DisplayName("A node with the shipped options")
+class KafkaPortLiveTest {
+    private static final int CONNECTIONS = 3_000;
+
+    @TempDir
+    Path directory;
+
+    @Test
+    @DisplayName("loads no class of Kafka while its Kafka port is off")
+    void off() throws IOException {
+        Path classes = directory.resolve("classes.log");
+        Map<String, String> logged = Map.of("QUORATE_JAVA_OPTS", "-Xlog:class+load:file=" + classes);
+        try (LiveCluster cluster = LiveCluster.startAsShipped(directory, 1, logged);
+                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+            client.admin().createTopic("orders", 1, 1);
+        }
+
+        String loaded = Files.readString(classes);
+        assertTrue(loaded.contains("io.quorate.node.door.Door "), "the log lists the node's classes");
+        assertFalse(loaded.contains("org.apache.kafka."));
+        assertFalse(loaded.contains("io.quorate.kafka."));
+    }
+
+    @Test
+    @DisplayName("serves a client while 3,000 others stop within large frames, or send requests and read no answers")
+    void crowd() throws IOException {
+        int port = LiveCluster.freePorts(1).get(0);
+        String address = "127.0.0.1:" + port;
+        List<SocketChannel> crowd = new ArrayList<>();
+        try (LiveCluster cluster = LiveCluster.startAsShipped(directory, 1, Map.of("QUORATE_KAFKA_LISTEN", address));
+                QuorateClient grpc = cluster.connect(Duration.ofSeconds(30));
+                RawClient client = new RawClient(address)) {
+            grpc.admin().createTopic("orders", 50, 1);
+            MetadataRequestData allTopics = new MetadataRequestData().setTopics(null);
+            client.call(allTopics, 12, MetadataResponseData.class);
+            byte[] request = client.frameOf(allTopics, 12);
+            ByteBuffer unread = ByteBuffer.allocate(20 * request.length);
+            while (unread.hasRemaining()) {
+                unread.put(request);
+            }
+            ByteBuffer unfinished = ByteBuffer.allocate(1 << 20).put(request).putInt(0, 16 << 20);
+
+            for (int i = 0; i < CONNECTIONS; i++) {
+                crowd.add(sendWhatFits(port, (i % 2 == 0 ? unfinished : unread).clear()));
+            }
+
+            assertEquals(
+                    1,
+                    client.call(allTopics, 12, MetadataResponseData.class)
+                            .topics()
+                            .size());
+            grpc.admin().createTopic("afterwards", 1, 1);
+            assertFalse(cluster.node(1).log().contains("OutOfMemory"), cluster.node(1)::log);
+        } finally {
+            for (SocketChannel connection : crowd) {
+                connection.close();
+            }
+        }
+    }
+
+    private static SocketChannel sendWhatFits(int port, ByteBuffer bytes) throws IOException {
+        SocketChannel connection = SocketChannel.open();
+        connection.setOption(StandardSocketOptions.SO_RCVBUF, 4 << 10);
+        connection.connect(new InetSocketAddress("127.0.0.1", port));
+        connection.configureBlocking(false);
+        connection.write(bytes);
+        return connection;
+    }
+}
