@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -65,6 +66,12 @@ public final class ExplainVerb extends ClientVerb {
             description = "Explain the right to read, write, create, delete, alter or describe.")
     private @Nullable Operation operation;
 
+    @Option(
+            names = "--kafka",
+            description =
+                    "Explain whether Kafka's clients on this machine can reach the addresses that the nodes advertise.")
+    private boolean kafka;
+
     @Mixin
     private final TextOutput output = new TextOutput();
 
@@ -78,7 +85,10 @@ public final class ExplainVerb extends ClientVerb {
     @Override
     public Integer call() {
         boolean aboutRights = user != null || operation != null;
-        if (target != null && group != null || target == null && group == null && !aboutRights) {
+        if (kafka && (target != null || group != null || aboutRights)) {
+            throw CliException.usage("--kafka explains the whole cluster", "use quorate explain --kafka by itself");
+        }
+        if (target != null && group != null || target == null && group == null && !aboutRights && !kafka) {
             throw CliException.usage(
                     "name either a topic or a group",
                     "for example quorate explain orders, or quorate explain --group billing");
@@ -102,6 +112,17 @@ public final class ExplainVerb extends ClientVerb {
     private List<Explanation> diagnose() {
         String name = resource().name();
         Evidence evidence = evidence();
+        Explanation addresses = KafkaDiagnosis.of(evidence.cluster(), PortProbe::failuresOf);
+        if (kafka) {
+            return List.of(addresses);
+        }
+        // These are only warnings: the clients may use another protocol, or another network. The nodes report closed
+        // ports.
+        Stream<String> unreachable = addresses.findings().stream()
+                .filter(finding -> finding.severity() != Finding.Severity.INFO
+                        && finding.cause() != Finding.Cause.KAFKA_PORT_CLOSED)
+                .map(finding -> finding.sentence() + "; " + finding.next());
+        warnings = Stream.concat(warnings.stream(), unreachable).toList();
 
         if (target == null) {
             try (QuorateClient client = connect()) {

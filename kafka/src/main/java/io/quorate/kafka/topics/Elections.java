@@ -3,7 +3,6 @@ package io.quorate.kafka.topics;
 
 import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.TopicView;
-import io.quorate.node.api.Topology;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.seam.EventLoop;
 import java.util.ArrayDeque;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
 
 /**
  * Holds requests while their partitions elect leaders. A client that hears of no leader backs off for up to a second,
@@ -30,7 +30,7 @@ final class Elections {
     private record Vacancy(long generation, long untilNanos) {}
 
     /** @param groupIds the partitions for which the request still waits */
-    private record Held(Topology topology, ArrayDeque<Long> groupIds, long untilNanos, Runnable then) {}
+    private record Held(LongPredicate hasLeader, ArrayDeque<Long> groupIds, long untilNanos, Runnable then) {}
 
     private final EventLoop loop;
     private final Map<Long, Vacancy> vacancies = new LinkedHashMap<>();
@@ -41,11 +41,12 @@ final class Elections {
     }
 
     /**
+     * @param hasLeader whether the partition with a group id has a leader by now
      * @param inContact the ids of the nodes with which this node has contact
      * @param then runs when the elections in these topics are over, or their time is
      * @return false if there is nothing to wait for; {@code then} does not run in that case
      */
-    boolean hold(List<TopicView> topics, Topology topology, Set<Integer> inContact, Runnable then) {
+    boolean hold(List<TopicView> topics, LongPredicate hasLeader, Set<Integer> inContact, Runnable then) {
         long now = loop.clock().nanoTime();
         long longestNanos = 0;
         ArrayDeque<Long> electing = new ArrayDeque<>();
@@ -65,7 +66,7 @@ final class Elections {
         if (electing.isEmpty()) {
             return false;
         }
-        keep(new Held(topology, electing, now + longestNanos, then));
+        keep(new Held(hasLeader, electing, now + longestNanos, then));
         return true;
     }
 
@@ -100,8 +101,7 @@ final class Elections {
         held = new ArrayList<>();
         for (Held request : all) {
             ArrayDeque<Long> groupIds = request.groupIds();
-            while (!groupIds.isEmpty()
-                    && request.topology().leaderOf(groupIds.element()).nodeId() != 0) {
+            while (!groupIds.isEmpty() && request.hasLeader().test(groupIds.element())) {
                 vacancies.remove(groupIds.remove());
             }
             if (groupIds.isEmpty() || loop.clock().nanoTime() - request.untilNanos() >= 0) {

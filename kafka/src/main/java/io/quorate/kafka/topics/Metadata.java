@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -142,7 +143,9 @@ final class Metadata {
 
         private void awaitElections() {
             List<TopicView> topics = views();
-            if (!elections.hold(topics, lookup.topology(), inContact(), () -> lookup.guard(() -> send(views())))) {
+            LongPredicate hasLeader =
+                    groupId -> lookup.topology().leaderOf(groupId).nodeId() != 0;
+            if (!elections.hold(topics, hasLeader, inContact(), () -> lookup.guard(() -> send(views())))) {
                 send(topics);
             }
         }

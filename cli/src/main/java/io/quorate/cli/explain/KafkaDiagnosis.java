@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.explain;
+
+import io.quorate.cli.cluster.ClusterSnapshot;
+import io.quorate.cli.cluster.ClusterSnapshot.NodeView;
+import io.quorate.cli.explain.Finding.Cause;
+import io.quorate.cli.explain.Finding.Severity;
+import io.quorate.node.config.HostPort;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Explains whether Kafka's clients on this machine can reach the nodes. Such a client uses its bootstrap address once,
+ * and then only the addresses that the nodes advertise.
+ */
+final class KafkaDiagnosis {
+    private static final String SUBJECT = "kafka";
+
+    /** The nodes that run, whether or not they answer here. */
+    private final List<NodeView> nodes;
+
+    private final Findings findings = new Findings();
+
+    private KafkaDiagnosis(ClusterSnapshot cluster) {
+        this.nodes = cluster.nodes().stream()
+                .filter(node -> node.state() != ClusterSnapshot.State.DOWN)
+                .toList();
+    }
+
+    /** @param connect tries the addresses, and returns the cause for each that has failed */
+    static Explanation of(ClusterSnapshot cluster, Function<Set<HostPort>, Map<HostPort, String>> connect) {
+        return new KafkaDiagnosis(cluster).explain(connect);
+    }
+
+    private Explanation explain(Function<Set<HostPort>, Map<HostPort, String>> connect) {
+        Set<HostPort> addresses =
+                nodes.stream().flatMap(node -> addressOf(node).stream()).collect(Collectors.toSet());
+        Map<HostPort, String> failures = connect.apply(addresses);
+        for (NodeView node : nodes) {
+            addressOf(node).ifPresentOrElse(address -> addOpen(node, address, failures), () -> addClosed(node));
+        }
+        String sentence = findings.isWell()
+                ? "this machine can connect to the Kafka address of every running node"
+                : "Kafka's clients on this machine cannot use every node";
+        return new Explanation(SUBJECT, sentence, findings.worstFirst(), List.of());
+    }
+
+    private static Optional<HostPort> addressOf(NodeView node) {
+        return HostPort.tryParse(node.kafkaAddress());
+    }
+
+    private void addClosed(NodeView node) {
+        findings.add(
+                Cause.KAFKA_PORT_CLOSED,
+                Severity.OUTAGE,
+                "node " + node.id() + " has no Kafka port",
+                List.of(),
+                "set kafka.listen of node " + node.id() + ", and restart it");
+    }
+
+    private void addOpen(NodeView node, HostPort address, Map<HostPort, String> failures) {
+        String advertises = "node " + node.id() + " gives Kafka's clients the address " + address;
+        String cure = "set kafka.advertise of node " + node.id() + " to ";
+        Optional<NodeView> earlier = nodes.stream()
+                .filter(other -> other.id() < node.id() && other.kafkaAddress().equals(node.kafkaAddress()))
+                .findFirst();
+        if (earlier.isPresent()) {
+            findings.add(
+                    Cause.KAFKA_ADDRESS_SHARED,
+                    Severity.OUTAGE,
+                    advertises + ", as node " + earlier.get().id() + " does",
+                    List.of(
+                            "a client must reach the leader of each partition, so a load balancer cannot choose for it"),
+                    cure + "an address of its own, and restart it");
+        } else if (failures.containsKey(address)) {
+            findings.add(
+                    Cause.KAFKA_ADDRESS_UNREACHABLE,
+                    Severity.OUTAGE,
+                    advertises + ", which this machine cannot reach: " + failures.get(address),
+                    List.of("a client uses this address whatever its bootstrap.servers says"),
+                    cure + "a host and port that clients can reach, or open the way from there to its kafka.listen");
+        } else if (address.isLoopback()) {
+            findings.add(
+                    Cause.KAFKA_ADDRESS_LOOPBACK,
+                    Severity.INFO,
+                    advertises + ", which works only on this machine",
+                    List.of(),
+                    "for clients on other machines or in containers, " + cure + "an address that they can reach");
+        }
+    }
+}

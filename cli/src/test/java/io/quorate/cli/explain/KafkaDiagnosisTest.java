@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.explain;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.cluster.ClusterSnapshot;
+import io.quorate.cli.explain.Finding.Cause;
+import io.quorate.node.config.HostPort;
+import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.NodeState;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("The explanation of Kafka's addresses")
+class KafkaDiagnosisTest {
+    private static ClusterSnapshot advertising(String... addresses) {
+        DescribeClusterResponse.Builder answer =
+                DescribeClusterResponse.newBuilder().setNodeId(1);
+        for (String address : addresses) {
+            answer.addNodesBuilder()
+                    .setNodeId(answer.getNodesCount())
+                    .setState(NodeState.NODE_STATE_UP)
+                    .setKafkaAddress(address);
+        }
+        return ClusterSnapshot.of(List.of(answer.build()));
+    }
+
+    private static List<Cause> causes(Explanation explanation) {
+        return explanation.findings().stream().map(Finding::cause).toList();
+    }
+
+    @Test
+    @DisplayName("finds nothing if each node has an address of its own that takes a connection")
+    void well() {
+        assertEquals(List.of(), causes(KafkaDiagnosis.of(advertising("a:9092", "b:9092"), tried -> Map.of())));
+    }
+
+    @Test
+    @DisplayName("names the node, the key and the cure for a port that refuses, and notes an address on loopback")
+    void refused() throws IOException {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        try (ServerSocket open = new ServerSocket(0, 1, loopback);
+                Socket notListening = new Socket()) {
+            notListening.bind(new InetSocketAddress(loopback, 0));
+            HostPort good = new HostPort(loopback.getHostAddress(), open.getLocalPort());
+            HostPort bad = new HostPort(loopback.getHostAddress(), notListening.getLocalPort());
+
+            Explanation explanation =
+                    KafkaDiagnosis.of(advertising(good.toString(), bad.toString()), PortProbe::failuresOf);
+
+            assertEquals(List.of(Cause.KAFKA_ADDRESS_UNREACHABLE, Cause.KAFKA_ADDRESS_LOOPBACK), causes(explanation));
+            Finding finding = explanation.findings().get(0);
+            assertTrue(
+                    finding.sentence().startsWith("node 2 gives Kafka's clients the address " + bad),
+                    finding::sentence);
+            assertTrue(finding.next().startsWith("set kafka.advertise of node 2 to"), finding::next);
+        }
+    }
+
+    @Test
+    @DisplayName("finds two nodes with one address, and a node without the port")
+    void sharedAndClosed() {
+        Explanation explanation = KafkaDiagnosis.of(advertising("lb:9092", "lb:9092", ""), tried -> Map.of());
+
+        assertEquals(List.of(Cause.KAFKA_ADDRESS_SHARED, Cause.KAFKA_PORT_CLOSED), causes(explanation));
+        assertFalse(explanation.isWell());
+    }
+}
