@@ -25,6 +25,8 @@ public interface GroupApi {
 
     OffsetApi kafkaOffsets();
 
+    ClassicGroupApi classic();
+
     void findCoordinator(String group, Consumer<Result<Location>> answer);
 
     /** Opens the stream of a member. The sink is called until it is refused or the stream is closed. */

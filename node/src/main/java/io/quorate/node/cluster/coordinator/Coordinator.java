@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator;
 
+import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.api.GroupMembers.Hello;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
@@ -47,10 +48,11 @@ public final class Coordinator {
     private final CommandLog log;
     private final Expiry expiry;
     private final GroupJournal journal;
+    private final ClassicCoordinator classic;
     private final GroupReports reports;
     private final AssignmentPlan.Room room = new AssignmentPlan.Room();
 
-    /** The groups that have members, by name. */
+    /** The managed groups that have members, by name. */
     private final SortedMap<String, LiveGroup> live = new TreeMap<>();
 
     private long followedVersion = -1;
@@ -67,10 +69,15 @@ public final class Coordinator {
         this.expiry = new Expiry(replica.context().time(), settings, log);
         this.journal =
                 new GroupJournal(replica.name().groupId(), replica.context().observer());
-        this.reports = new GroupReports(replica, machine, catalog, expiry, live);
+        this.classic = new ClassicCoordinator(replica, machine, log, settings.patienceMillis());
+        this.reports = new GroupReports(replica, machine, catalog, expiry, live, classic);
     }
 
     // ---- requests
+
+    public ClassicCoordinator classic() {
+        return classic;
+    }
 
     /** Answers when the command is committed and applied. */
     public void submit(Command command, Consumer<Result<Effect>> answer) {
@@ -164,6 +171,7 @@ public final class Coordinator {
         for (CommandLog.Applied applied : log.unanswered()) {
             if (applied.result() instanceof Result.Ok<Effect> effect) {
                 journal.record(applied.command(), effect.value());
+                classic.onApplied(applied.command());
                 if (effect.value().changed()) {
                     changed.add(applied.command().group());
                 }
@@ -175,14 +183,16 @@ public final class Coordinator {
     }
 
     private void refresh(String name) {
-        Optional<Group> state =
-                machine.group(name).filter(group -> !group.members().isEmpty());
+        classic.refresh(name);
+        Optional<Group> state = machine.group(name)
+                .filter(group ->
+                        group.kind() == Kind.MANAGED && !group.members().isEmpty());
         if (state.isPresent()) {
             live.computeIfAbsent(name, absent -> begin(state.get())).refresh(state.get());
-            scheduleSweep();
         } else if (live.containsKey(name)) {
             live.remove(name).end(member -> GroupRefusals.unknownMember(name, member));
         }
+        scheduleSweep();
     }
 
     private LiveGroup begin(Group group) {
@@ -210,7 +220,7 @@ public final class Coordinator {
     // ---- time
 
     private void scheduleSweep() {
-        if (sweeping || live.isEmpty()) {
+        if (sweeping || (live.isEmpty() && !classic.hasMembers())) {
             return;
         }
         sweeping = true;
@@ -220,7 +230,9 @@ public final class Coordinator {
         loop.schedule(periodNanos - Math.floorMod(scheduledNanos, periodNanos), () -> {
             sweeping = false;
             long now = loop.clock().nanoTime();
-            List.copyOf(live.values()).forEach(group -> group.sweep(now, now - scheduledNanos > PAUSE_NANOS));
+            boolean paused = now - scheduledNanos > PAUSE_NANOS;
+            List.copyOf(live.values()).forEach(group -> group.sweep(now, paused));
+            classic.sweep(paused);
             scheduleSweep();
         });
     }
@@ -236,6 +248,7 @@ public final class Coordinator {
         stopped = true;
         live.values().forEach(group -> group.end(member -> log.moved()));
         live.clear();
+        classic.stop();
         log.abandon();
     }
 }

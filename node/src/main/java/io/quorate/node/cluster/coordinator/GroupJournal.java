@@ -37,6 +37,11 @@ final class GroupJournal {
             observer.onRebalanced(assign.grants().size());
         } else if (command instanceof Command.Join join) {
             recordMember(EventKind.GROUP_MEMBER_JOINED, join.member().id() + " joined " + group);
+        } else if (command instanceof Command.ClassicJoin join && !join.again()) {
+            recordMember(EventKind.GROUP_MEMBER_JOINED, join.member().id() + " joined " + group);
+        } else if (command instanceof Command.ClassicSync) {
+            // Only the members know which partitions have moved.
+            observer.onRebalanced(0);
         } else if (command instanceof Command.Leave leave) {
             recordMember(EventKind.GROUP_MEMBER_LEFT, leave.member() + departure(leave.cause(), group));
         } else if (command instanceof Command.Reset) {
@@ -63,6 +68,7 @@ final class GroupJournal {
             case RESTARTS -> " left " + group + " to restart";
             case SILENT -> " was removed from " + group + ", because its session ran out";
             case STUCK -> " was removed from " + group + ", because it did not give up a partition in time";
+            case ABSENT -> " was removed from " + group + ", because it did not take part in a rebalance in time";
         };
     }
 

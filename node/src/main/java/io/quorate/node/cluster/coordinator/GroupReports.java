@@ -3,8 +3,13 @@ package io.quorate.node.cluster.coordinator;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.api.ClassicGroupApi;
+import io.quorate.node.api.ClassicGroupApi.Listing;
+import io.quorate.node.api.ClassicGroupApi.Participant;
+import io.quorate.node.api.ClassicGroupApi.Roster;
+import io.quorate.node.api.ClassicGroupApi.Stage;
+import io.quorate.node.api.ClassicGroupApi.Stated;
 import io.quorate.node.api.GroupDescription;
-import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.api.GroupDescription.State;
 import io.quorate.node.api.GroupDescription.Summary;
 import io.quorate.node.api.GroupOffsets;
@@ -13,8 +18,10 @@ import io.quorate.node.api.GroupOffsets.Position;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.coordinator.state.Group;
+import io.quorate.node.cluster.coordinator.state.Group.Ownership;
 import io.quorate.node.cluster.coordinator.state.GroupRefusals;
 import io.quorate.node.cluster.coordinator.state.GroupStateMachine;
+import io.quorate.node.cluster.coordinator.state.Member;
 import io.quorate.node.cluster.coordinator.state.Round;
 import io.quorate.node.replication.replica.Replica;
 import java.util.ArrayList;
@@ -34,18 +41,21 @@ public final class GroupReports {
     private final TopicCatalog catalog;
     private final Expiry expiry;
     private final Map<String, LiveGroup> live;
+    private final ClassicCoordinator classic;
 
     GroupReports(
             Replica replica,
             GroupStateMachine machine,
             TopicCatalog catalog,
             Expiry expiry,
-            Map<String, LiveGroup> live) {
+            Map<String, LiveGroup> live,
+            ClassicCoordinator classic) {
         this.replica = replica;
         this.machine = machine;
         this.catalog = catalog;
         this.expiry = expiry;
         this.live = live;
+        this.classic = classic;
     }
 
     public List<Summary> list() {
@@ -66,21 +76,85 @@ public final class GroupReports {
 
     public Result<GroupDescription> describe(String name) {
         Optional<LiveGroup> members = Optional.ofNullable(live.get(name));
+        Optional<LiveClassicGroup> classicMembers = classic.live(name);
         return find(name)
                 .map(group -> new GroupDescription(
                         summary(group),
-                        members.stream()
+                        classicMembers.map(LiveClassicGroup::views).orElseGet(() -> members.stream()
                                 .flatMap(all -> all.sessions().stream())
                                 .map(MemberSession::view)
-                                .toList(),
+                                .toList()),
                         positions(group, topicsOf(group)),
                         expiry.dueMillis(group),
                         replica.context().time().millis(),
-                        members.map(all -> all.plan().trouble(name)).orElse("")));
+                        members.map(all -> all.plan().trouble(name))
+                                .or(() -> classicMembers.map(LiveClassicGroup::trouble))
+                                .orElse("")));
+    }
+
+    public List<Listing> listings() {
+        return machine.groups().stream().map(this::listing).toList();
+    }
+
+    public Result<Roster> roster(String name) {
+        return find(name).map(group -> {
+            Map<String, List<TopicPartition>> owned = new TreeMap<>();
+            ownersOf(group).forEach((id, owner) -> catalog.name(id)
+                    .ifPresent(owned.computeIfAbsent(owner.member(), member -> new ArrayList<>())::add));
+            return new Roster(
+                    listing(group),
+                    group.round().protocol(),
+                    group.members().values().stream()
+                            .map(member -> participant(group, member, owned.getOrDefault(member.id(), List.of())))
+                            .toList());
+        });
+    }
+
+    private static Participant participant(Group group, Member member, List<TopicPartition> partitions) {
+        Member.Profile profile = member.profile();
+        return new Participant(
+                profile.id(),
+                profile.instanceId(),
+                profile.client(),
+                profile.topics(),
+                partitions,
+                Optional.ofNullable(group.seats().get(member.id()))
+                        .map(seat -> new Stated(seat.metadataOf(group.round().protocol()), seat.assignment())));
+    }
+
+    private Listing listing(Group group) {
+        Stage stage =
+                switch (stateOf(group)) {
+                    case EMPTY -> Stage.EMPTY;
+                    case REBALANCING -> group.round().phase() == Round.Phase.SYNCING ? Stage.SYNCING : Stage.JOINING;
+                    case STABLE -> Stage.STABLE;
+                };
+        String type = group.seats().isEmpty()
+                ? ClassicGroupApi.CONSUMER
+                : group.round().protocolType();
+        return new Listing(group.name(), group.kind(), stage, type);
+    }
+
+    /** Returns the owners by group id. Those of a classic group are read from its assignments. */
+    private Map<Long, Ownership> ownersOf(Group group) {
+        if (!group.round().protocolType().equals(ClassicGroupApi.CONSUMER)) {
+            return group.owners();
+        }
+        Map<Long, Ownership> owners = new TreeMap<>();
+        group.seats().forEach((member, seat) -> {
+            Ownership owner = new Ownership(member, group.round().assignedIn(), 0);
+            ConsumerProtocol.forEachPartition(seat.assignment(), (topic, number) -> {
+                List<TopicPartition> partitions = catalog.partitionsOf(topic);
+                if (number >= 0 && number < partitions.size()) {
+                    owners.put(partitions.get(number).groupId(), owner);
+                }
+            });
+        });
+        return owners;
     }
 
     /**
-     * Returns the positions of {@link #describe} in short: for each topic, only those that have an offset. The others
+     * Returns the positions of {@link #describe} in short: for each topic, only those that have an offset, and without the owners of a classic group. The others
      * are {@link #unused} as far as lag goes. Empty if there is no such group.
      */
     public SortedMap<String, List<Position>> committedByTopic(String name) {
@@ -91,8 +165,8 @@ public final class GroupReports {
                     .forEach(topic -> byTopic.put(topic, new ArrayList<>()));
             inUse(group)
                     .filter(partition -> group.offsets().containsKey(partition.groupId()))
-                    .forEach(partition ->
-                            requireNonNull(byTopic.get(partition.topic())).add(position(group, partition)));
+                    .forEach(partition -> requireNonNull(byTopic.get(partition.topic()))
+                            .add(position(group, group.owners(), partition)));
         });
         return byTopic;
     }
@@ -117,12 +191,11 @@ public final class GroupReports {
 
     private State stateOf(Group group) {
         LiveGroup members = live.get(group.name());
-        if (members == null) {
+        if (group.members().isEmpty()) {
             return State.EMPTY;
         }
-        boolean stable = group.kind() == Kind.MANAGED
-                ? members.plan().isReached()
-                : group.round().phase() == Round.Phase.STABLE;
+        boolean stable =
+                members != null ? members.plan().isReached() : group.round().phase() == Round.Phase.STABLE;
         return stable ? State.STABLE : State.REBALANCING;
     }
 
@@ -145,15 +218,18 @@ public final class GroupReports {
     }
 
     private List<Position> positions(Group group, SortedSet<String> topics) {
-        return partitionsOf(topics).map(partition -> position(group, partition)).toList();
+        Map<Long, Ownership> owners = ownersOf(group);
+        return partitionsOf(topics)
+                .map(partition -> position(group, owners, partition))
+                .toList();
     }
 
-    private Position position(Group group, TopicPartition partition) {
+    private Position position(Group group, Map<Long, Ownership> owners, TopicPartition partition) {
         LiveGroup members = live.get(group.name());
         return new Position(
                 partition,
                 Optional.ofNullable(group.offsets().get(partition.groupId())).map(Group.StoredOffset::committed),
-                Optional.ofNullable(group.owners().get(partition.groupId()))
+                Optional.ofNullable(owners.get(partition.groupId()))
                         .map(owner -> new Owner(owner.member(), owner.grantedIn(), owner.isRevoked())),
                 members == null ? "" : members.plan().nextOwner(group, partition.groupId()),
                 Optional.empty());

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator;
 
-import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.api.GroupMembers.Assigned;
 import io.quorate.node.api.GroupMembers.Assignment;
 import io.quorate.node.api.Refusal;
@@ -29,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * A group with members, on its coordinator. It keeps a session for each member, carries out the {@link AssignmentPlan},
+ * A managed group with members, on its coordinator. It keeps a session for each member, carries out the {@link AssignmentPlan},
  * and tells the members about their partitions. Event loop only.
  */
 final class LiveGroup {
@@ -113,7 +112,7 @@ final class LiveGroup {
 
     /** Proposes the next step of the plan, and tells each member whose partitions have changed. */
     private void advance() {
-        if (ended || !log.leads() || group.kind() != Kind.MANAGED) {
+        if (ended || !log.leads()) {
             return;
         }
         Optional<Command.Assign> step = plan.nextStep(group);

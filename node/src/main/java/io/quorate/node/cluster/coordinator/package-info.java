@@ -5,7 +5,7 @@
  * {@link io.quorate.node.cluster.coordinator.CoordinatorReplica}, then
  * {@link io.quorate.node.cluster.coordinator.Coordinator}, {@link io.quorate.node.cluster.coordinator.MemberSession}
  * for the leases, and {@link io.quorate.node.cluster.coordinator.AssignmentPlan} for the way of a partition to its next
- * owner.
+ * owner. {@link io.quorate.node.cluster.coordinator.LiveClassicGroup} drives the groups of Kafka's classic protocol.
  */
 @NullMarked
 package io.quorate.node.cluster.coordinator;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.access;
 
+import io.quorate.node.api.ClassicGroupApi;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.GroupMembers;
@@ -46,6 +47,11 @@ record VisibleGroups(GroupApi all, Grant grant) implements GroupApi {
     @Override
     public OffsetApi kafkaOffsets() {
         return new VisibleOffsets(all.kafkaOffsets(), grant);
+    }
+
+    @Override
+    public ClassicGroupApi classic() {
+        return new VisibleClassicGroups(all.classic(), grant);
     }
 
     @Override

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator.routing;
 
+import io.quorate.node.api.ClassicGroupApi.Listing;
 import io.quorate.node.api.GroupDescription.Summary;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -93,6 +94,29 @@ final class Coordinators {
                         (partition, done) -> questions.askLeader(
                                 LocalLeaders.nameOf(partition), new ListGroups(partition.partition()), done),
                         results -> answer.accept(Result.all(results).map(Coordinators::merge))));
+    }
+
+    /** A client joins the lists of all nodes. It would take the groups of a partition without a leader for deleted. */
+    void listHere(Consumer<Result<List<Listing>>> answer) {
+        withPartitions(
+                answer,
+                partitions -> Gather.<TopicPartition, Result<List<Listing>>>all(
+                        partitions,
+                        this::listHere,
+                        results -> answer.accept(Result.all(results).map(lists -> lists.stream()
+                                .flatMap(List::stream)
+                                .sorted(Comparator.comparing(Listing::name))
+                                .toList()))));
+    }
+
+    private void listHere(TopicPartition partition, Consumer<Result<List<Listing>>> answer) {
+        Result<Coordinator> found = local.coordinator(partition);
+        if (found.isRefusedAs(Reason.NOT_LEADER)) {
+            answer.accept(new Result.Ok<>(List.of()));
+        } else {
+            found.orRefuse(
+                    answer, coordinator -> coordinator.read(reports -> new Result.Ok<>(reports.listings()), answer));
+        }
     }
 
     private static List<Summary> merge(List<List<Summary>> lists) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator.routing;
 
+import io.quorate.node.api.ClassicGroupApi;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.GroupMembers;
@@ -35,7 +36,7 @@ final class GroupRequests implements GroupApi {
     /** The size of an answer is not known in advance. These weights limit how many are made at once. */
     static final int QUERY_BYTES = 32 << 10;
 
-    private static final int LIST_BYTES = 1 << 20;
+    static final int LIST_BYTES = 1 << 20;
 
     private final NodeId self;
     private final String address;
@@ -105,6 +106,11 @@ final class GroupRequests implements GroupApi {
     @Override
     public OffsetApi kafkaOffsets() {
         return new OffsetRequests(this, coordinators, catalog);
+    }
+
+    @Override
+    public ClassicGroupApi classic() {
+        return new ClassicRequests(this, settings, coordinators, attempts);
     }
 
     @Override

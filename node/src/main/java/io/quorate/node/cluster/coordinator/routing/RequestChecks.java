@@ -37,7 +37,7 @@ final class RequestChecks {
     private static final int MAX_TEXT_BYTES = 4_096;
     private static final int MAX_TEXT_BYTES_OF_COMMIT = 256 << 10;
     private static final int DEFAULT_SESSION_MILLIS = 10_000;
-    private static final int MAX_SESSION_MILLIS = 1_800_000;
+    static final int MAX_SESSION_MILLIS = 1_800_000;
     private static final int DEFAULT_RELEASE_MILLIS = 60_000;
     private static final int MAX_RELEASE_MILLIS = 3_600_000;
 
@@ -181,7 +181,7 @@ final class RequestChecks {
         return Optional.empty();
     }
 
-    private static Optional<Refusal> range(String field, long value, long min, long max, String unit) {
+    static Optional<Refusal> range(String field, long value, long min, long max, String unit) {
         return value >= min && value <= max
                 ? Optional.empty()
                 : Optional.of(invalid(field, "give " + min + " to " + max + " " + unit + ", not " + value));

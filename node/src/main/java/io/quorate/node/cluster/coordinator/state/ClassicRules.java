@@ -41,12 +41,23 @@ final class ClassicRules {
             return Effect.changed(group);
         }
         Seat seat = seatOf(group, earlier.get());
-        boolean goesOn = seat.protocols().equals(join.protocols()) && keepsGeneration(group.round, known);
+        boolean isSame =
+                known.isPresent() ? seat.protocols().equals(join.protocols()) : wantsTheSame(earlier.get(), seat, join);
+        boolean goesOn = isSame && keepsGeneration(group.round, known);
         replace(group, earlier.get(), profile, new Seat(join.protocols(), !goesOn, seat.assignment()));
         if (!goesOn) {
             rebalance(group);
         }
         return goesOn && earlier.get().profile().equals(profile) ? Effect.unchanged(group) : Effect.changed(group);
+    }
+
+    /** The metadata of an heir always differs, because a consumer writes its present partitions into it. */
+    private static boolean wantsTheSame(Member predecessor, Seat seat, Command.ClassicJoin heir) {
+        return predecessor.profile().topics().equals(heir.member().topics())
+                && seat.protocolNames()
+                        .equals(heir.protocols().stream()
+                                .map(Round.Protocol::name)
+                                .toList());
     }
 
     /**

@@ -100,8 +100,10 @@ public sealed interface Command {
         RESTARTS,
         /** The member's session has run out. */
         SILENT,
-        /** The member did not give up a partition, or join again, in time. */
-        STUCK
+        /** The member did not give up a partition in time. */
+        STUCK,
+        /** A classic member did not join again, or did not sync, in time. */
+        ABSENT
     }
 
     /** Gives free partitions to members, and tells the owners of others to give them up. Presumes the generation. */

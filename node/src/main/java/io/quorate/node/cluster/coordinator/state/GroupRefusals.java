@@ -103,14 +103,21 @@ public final class GroupRefusals {
                         + sender.memberId() + " does not entitle it; get the member's present partitions");
     }
 
-    static Refusal conflict(Group group, String difference) {
+    public static Refusal otherGenerationOfMember(Group group, long presumed) {
+        return of(
+                Reason.FENCED,
+                group.name(),
+                "is in generation " + group.generation() + ", not " + presumed + "; stop reading, and join again");
+    }
+
+    public static Refusal conflict(Group group, String difference) {
         return of(
                 Reason.GROUP_CONFLICT,
                 group.name(),
                 "has members " + difference + "; use another group, or stop them first");
     }
 
-    static Refusal rebalancing(Group group) {
+    public static Refusal rebalancing(Group group) {
         return of(Reason.REBALANCING, group.name(), "has gone on to another generation; join again");
     }
 

@@ -234,14 +234,17 @@ public final class GroupStateMachine implements StateMachine {
         };
     }
 
-    private static Result<Effect> leave(Group group, Command.Leave leave) {
+    private Result<Effect> leave(Group group, Command.Leave leave) {
         Member member = group.members().get(leave.member());
         if (member == null || leave.joinedIn() != 0 && leave.joinedIn() != member.joinedIn()) {
             return Effect.unchanged(group);
         }
-        return group.kind == Kind.MANAGED
-                ? ManagedRules.leave(group, member, leave.cause())
-                : ClassicRules.leave(group, member);
+        if (group.kind == Kind.MANAGED) {
+            return ManagedRules.leave(group, member, leave.cause());
+        }
+        Result<Effect> left = ClassicRules.leave(group, member);
+        // Kafka's tools make a group for each run. Kept for a week, these would fill the coordinator.
+        return group.members().isEmpty() && group.offsets().isEmpty() ? delete(group) : left;
     }
 
     private static Result<Effect> forget(Group group, List<Long> partitions) {

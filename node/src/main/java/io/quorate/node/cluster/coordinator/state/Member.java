@@ -13,7 +13,7 @@ public record Member(Profile profile, long joinedIn, Status status) {
      * The member's own statement about itself. It never changes.
      *
      * @param instanceId empty unless the member is static
-     * @param topics sorted; empty in a classic group
+     * @param topics sorted; empty in a classic group whose members are no consumers
      * @param releaseMillis how long the member may take to give up a partition, or to join a classic group again
      */
     public record Profile(

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator.state;
 
+import io.quorate.node.api.ClassicGroupApi;
 import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
@@ -68,7 +69,7 @@ final class OffsetRules {
         if (refusal.isPresent()) {
             return new Result.Refused<>(refusal.get());
         }
-        group.generation++;
+        fence(group);
         store(group, reset.offsets(), 0, timeMillis);
         return new Result.Ok<>(new Effect(true, group.generation, stored(group, reset.offsets())));
     }
@@ -81,14 +82,21 @@ final class OffsetRules {
         if (delete.partitions().stream().noneMatch(partition -> group.offsets().containsKey(partition))) {
             return Effect.unchanged(group);
         }
-        group.generation++;
+        fence(group);
         delete.partitions().forEach(group::forget);
         return Effect.changed(group);
     }
 
-    /** A member owns only partitions of its topics. The members of a classic group do not name theirs. */
+    /** Keeps delayed commits from outside away. Classic members do that anyway, and would take it for a rebalance. */
+    private static void fence(Group group) {
+        if (group.seats().isEmpty()) {
+            group.generation++;
+        }
+    }
+
+    /** A member owns only partitions of its topics. Classic members name theirs only if they are consumers. */
     private static Optional<Refusal> whyRead(Group group, List<String> topics) {
-        if (group.kind == Kind.CLASSIC && !group.members().isEmpty()) {
+        if (!group.seats().isEmpty() && !group.round.protocolType().equals(ClassicGroupApi.CONSUMER)) {
             return Optional.of(GroupRefusals.notEmpty(group));
         }
         Set<String> named = new TreeSet<>(topics);

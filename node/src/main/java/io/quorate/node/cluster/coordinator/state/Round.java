@@ -45,6 +45,15 @@ public record Round(Phase phase, String protocolType, String protocol, String le
             protocols = List.copyOf(protocols);
         }
 
+        /** Returns empty metadata if the member does not know the protocol. */
+        public Payload metadataOf(String protocol) {
+            return protocols.stream()
+                    .filter(known -> known.name().equals(protocol))
+                    .map(Protocol::metadata)
+                    .findFirst()
+                    .orElse(Payload.EMPTY);
+        }
+
         List<String> protocolNames() {
             return protocols.stream().map(Protocol::name).toList();
         }

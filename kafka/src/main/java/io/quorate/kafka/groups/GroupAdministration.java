@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.groups;
+
+import io.quorate.kafka.wire.Request;
+import io.quorate.node.api.ClassicGroupApi;
+import io.quorate.node.api.ClassicGroupApi.Listing;
+import io.quorate.node.api.ClassicGroupApi.Stage;
+import io.quorate.node.api.GroupDescription.Kind;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Actions;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Serves ListGroups and DeleteGroups, for groups of both kinds. */
+final class GroupAdministration {
+    /** As many as a cluster can have. */
+    private static final int MAX_GROUPS = 10_000;
+
+    /** Clients of this version of ListGroups know the types of groups, and so the states of KIP-848. */
+    private static final int TYPES = 5;
+
+    /** From this version of DeleteGroups on, an error has a message. */
+    private static final int MESSAGES = 3;
+
+    private GroupAdministration() {}
+
+    static void list(Request<ListGroupsRequestData> request) {
+        Predicate<String> hasState = filter(request.body().statesFilter());
+        Predicate<String> hasType = filter(request.body().typesFilter());
+        ClassicMembers.<List<Listing>>enter(
+                request,
+                Actions.LIST_GROUPS,
+                ClassicGroupApi::listHere,
+                groups -> request.answer(new ListGroupsResponseData()
+                        .setGroups(groups.stream()
+                                .map(group -> listed(group, request.version()))
+                                .filter(group -> hasState.test(group.groupState()) && hasType.test(group.groupType()))
+                                .toList())),
+                refusal -> {
+                    Errors error = ClassicErrors.of(refusal);
+                    // The client asks every node, so there is no other coordinator for it to find.
+                    Errors retried = error == Errors.NOT_COORDINATOR ? Errors.COORDINATOR_LOAD_IN_PROGRESS : error;
+                    request.answer(new ListGroupsResponseData().setErrorCode(retried.code()));
+                });
+    }
+
+    private static Predicate<String> filter(List<String> words) {
+        Set<String> wanted = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+        wanted.addAll(words);
+        return word -> wanted.isEmpty() || wanted.contains(word);
+    }
+
+    private static ListedGroup listed(Listing group, short version) {
+        boolean managed = group.kind() == Kind.MANAGED;
+        boolean reconciles = managed && group.stage() == Stage.JOINING && version >= TYPES;
+        return new ListedGroup()
+                .setGroupId(group.name())
+                .setProtocolType(group.protocolType())
+                .setGroupState(reconciles ? "Reconciling" : DescribeGroups.wordFor(group.stage()))
+                .setGroupType(managed ? "consumer" : "classic");
+    }
+
+    static void delete(Request<DeleteGroupsRequestData> request) {
+        BiFunction<String, Refusal, DeletableGroupResult> refused = (group, refusal) -> new DeletableGroupResult()
+                .setGroupId(group)
+                .setErrorCode(ClassicErrors.of(refusal).code())
+                .setErrorMessage(request.version() >= MESSAGES ? refusal.message() : null);
+        GroupAdministration.<DeletableGroupResult>forEachGroup(
+                request.body().groupsNames(),
+                (group, done) -> request.<Boolean>enter(
+                        Actions.deleteGroup(group),
+                        (grant, answer) -> grant.groups().orRefuse(answer, groups -> groups.delete(group, 0, answer)),
+                        result -> done.accept(
+                                result instanceof Result.Refused<Boolean> failure
+                                        ? refused.apply(group, failure.refusal())
+                                        : new DeletableGroupResult().setGroupId(group))),
+                refused,
+                results -> {
+                    DeleteGroupsResponseData response = new DeleteGroupsResponseData();
+                    results.forEach(response.results()::add);
+                    request.answer(response);
+                });
+    }
+
+    /** Serves each group once, however often it is named. So an answer is no larger than the coordinators' state. */
+    static <T> void forEachGroup(
+            List<String> named,
+            BiConsumer<String, Consumer<T>> step,
+            BiFunction<String, Refusal, T> refused,
+            Consumer<List<T>> then) {
+        List<String> groups = named.stream().distinct().toList();
+        if (groups.size() <= MAX_GROUPS) {
+            InTurns.run(groups, step, then);
+        } else {
+            Refusal tooMany =
+                    Refusal.of(Reason.INVALID_ARGUMENT, "name up to " + MAX_GROUPS + " groups, not " + groups.size());
+            then.accept(
+                    groups.stream().map(group -> refused.apply(group, tooMany)).toList());
+        }
+    }
+}
