@@ -60,6 +60,7 @@ final class AccessDiagnosis {
         return switch (resource.kind()) {
             case TOPIC -> List.of(Operation.DESCRIBE, Operation.READ, Operation.WRITE);
             case GROUP -> List.of(Operation.DESCRIBE, Operation.READ);
+            case TRANSACTION -> List.of(Operation.DESCRIBE, Operation.WRITE);
             case CLUSTER -> List.of(Operation.DESCRIBE, Operation.ALTER);
         };
     }

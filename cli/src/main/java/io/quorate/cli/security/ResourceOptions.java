@@ -22,6 +22,18 @@ final class ResourceOptions {
     @Option(names = "--group-prefix", paramLabel = "PREFIX", description = "All groups that begin so. Repeatable.")
     private List<String> groupPrefixes = new ArrayList<>();
 
+    @Option(
+            names = "--transaction",
+            paramLabel = "ID",
+            description = "This transactional id of Kafka; '*' for all. Stored without effect. Repeatable.")
+    private List<String> transactions = new ArrayList<>();
+
+    @Option(
+            names = "--transaction-prefix",
+            paramLabel = "PREFIX",
+            description = "All such ids that begin so. Repeatable.")
+    private List<String> transactionPrefixes = new ArrayList<>();
+
     @Option(names = "--cluster", description = "The cluster: its nodes, events, users and rights.")
     private boolean cluster;
 
@@ -32,6 +44,8 @@ final class ResourceOptions {
         topicPrefixes.forEach(name -> all.add(checked(Resource.topicPrefix(name))));
         groups.forEach(name -> all.add(checked(Resource.group(name))));
         groupPrefixes.forEach(name -> all.add(checked(Resource.groupPrefix(name))));
+        transactions.forEach(name -> all.add(checked(new Resource(Resource.Kind.TRANSACTION, name, false))));
+        transactionPrefixes.forEach(name -> all.add(checked(new Resource(Resource.Kind.TRANSACTION, name, true))));
         if (cluster) {
             all.add(Resource.CLUSTER);
         }

@@ -4,7 +4,7 @@ package io.quorate.client.security;
 import java.util.Locale;
 
 /**
- * The object of a right: the cluster, one topic or group, or all of those whose names begin alike.
+ * The object of a right: the cluster, one topic, group or transaction, or all of those whose names begin alike.
  *
  * @param name   empty for the cluster
  * @param prefix whether all names that begin with {@code name} are meant. No prefix covers an internal topic
@@ -13,7 +13,9 @@ public record Resource(Kind kind, String name, boolean prefix) {
     public enum Kind {
         TOPIC,
         GROUP,
-        CLUSTER;
+        CLUSTER,
+        /** A transactional id. Kafka's tools write such rules. No call needs them. */
+        TRANSACTION;
 
         @Override
         public String toString() {

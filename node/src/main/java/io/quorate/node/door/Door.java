@@ -10,6 +10,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.Topology;
+import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.door.access.Action;
 import io.quorate.node.door.access.Actions;
@@ -19,6 +20,7 @@ import io.quorate.node.door.access.Grant;
 import io.quorate.node.door.login.Authenticator;
 import io.quorate.node.door.login.Credentials;
 import io.quorate.node.door.login.Origin;
+import io.quorate.node.door.login.ScramExchange;
 import io.quorate.node.door.quota.Quotas;
 import io.quorate.node.door.stream.AppendSession;
 import io.quorate.node.door.stream.OpenStreams;
@@ -112,6 +114,27 @@ public final class Door {
         } else {
             callers.login(origin, credentials, opening, listener, then);
         }
+    }
+
+    /**
+     * Answers the first message of SCRAM. The client then logs in with a {@link Credentials.Proof}.
+     *
+     * @param then gets a challenge for an unknown user too
+     */
+    public void challenge(Origin origin, Scram.Hash hash, String message, Consumer<Result<ScramExchange>> then) {
+        if (callers == null) {
+            then.accept(new Result.Refused<>(starting()));
+        } else {
+            callers.challenge(origin, hash, message, then);
+        }
+    }
+
+    /**
+     * Gives a caller a newer login of the same user, such as a token that expires later. A refusal leaves the caller as
+     * it is.
+     */
+    public void renew(Caller caller, Credentials credentials, Consumer<Result<Caller>> then) {
+        requireNonNull(callers).renew(caller, credentials, then);
     }
 
     /**

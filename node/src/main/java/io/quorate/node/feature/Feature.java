@@ -38,6 +38,12 @@ public enum Feature {
     /** The registry stores the SAN with which a token was made. */
     TOKENS_BOUND_TO_SANS(2),
 
+    /** Passwords have an id and a record of SCRAM-SHA-512, and the registry has a secret for the salts of unknown users. */
+    SCRAM_LOGINS(2),
+
+    /** Rules may have Kafka's further operations, name a transaction, and name a group in any UTF-8. */
+    KAFKA_RULES(2),
+
     /** A consumer group's offsets in a topic can be deleted, and can be reset while its members read other topics. */
     OFFSETS_BY_TOPIC(2),
 

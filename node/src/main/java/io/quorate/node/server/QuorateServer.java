@@ -320,7 +320,7 @@ public final class QuorateServer implements AutoCloseable {
                         prng.split(),
                         metrics.map(ReplicaObserver.class::cast).orElse(ReplicaObserver.NONE),
                         this::fail)),
-                new SecuritySetup(firstAdministrator, entrances::view));
+                new SecuritySetup(firstAdministrator, entrances::view).withSecret(random::nextBytes));
         entrances.start(runtime.warnings());
         runtime.start();
         runtimeStarted = true;

@@ -15,6 +15,7 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.cluster.security.AccessLimits;
+import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.User;
 import io.quorate.node.door.Door;
@@ -89,8 +90,8 @@ class SecurityServiceTest {
     }
 
     private static Login passwordLogin(User user) {
-        String salt = HexFormat.of().formatHex(user.passwords().get(0).salt().toByteArray());
-        return new Login(user.name(), user.id(), Login.Kind.PASSWORD, salt, Long.MAX_VALUE);
+        String id = HexFormat.of().formatHex(user.passwords().get(0).id().toByteArray());
+        return new Login(user.name(), user.id(), Login.Kind.PASSWORD, id, Long.MAX_VALUE);
     }
 
     /** The rights are not under test here, so any action will do. */
@@ -148,6 +149,13 @@ class SecurityServiceTest {
 
         assertAnswer("listUsers", "", "users { name: 'root' administrator: true passwords: 2 }");
         assertTrue(node.state().user("root").orElseThrow().passwords().get(0).matches("open sesame"));
+        assertEquals(
+                1,
+                node.state().user("root").orElseThrow().passwords().stream()
+                        .map(password -> password.records().get(0).salt())
+                        .distinct()
+                        .count(),
+                "both passwords share the salt");
     }
 
     @Test
@@ -186,18 +194,21 @@ class SecurityServiceTest {
     }
 
     @Test
-    @DisplayName("stores neither requests nor the SAN of a token while a node of feature level 1 may read the registry")
+    @DisplayName(
+            "stores no requests, no SAN of a token and no SHA-512 while a node of feature level 1 may read the registry")
     void levelOne() throws Exception {
         FakeSecurity old = new FakeSecurity(new TimedLoop());
         old.featureLevel = 1;
         node = old;
         login = new Login("root", 1, Login.Kind.CERTIFICATE, "dns:a", old.nowMillis + 5);
 
-        call("createUser", "user: 'root' sans: 'dns:a' request_id: '" + "a".repeat(32) + "'");
+        call("createUser", "user: 'root' password: 'open sesame' sans: 'dns:a' request_id: '" + "a".repeat(32) + "'");
         call("createToken", "secret: 'qrt_" + "1".repeat(16) + "_" + "2".repeat(64) + "'");
 
         assertEquals(List.of(), old.state().image().requests());
         assertEquals("", old.state().tokens().get(0).san());
+        Password stored = old.state().user("root").orElseThrow().passwords().get(0);
+        assertEquals(stored.forLevelOne(), stored);
         assertEquals(login.expiresMillis(), old.state().tokens().get(0).expiresMillis());
     }
 
@@ -241,6 +252,12 @@ class SecurityServiceTest {
         assertFalse(malformed.message().contains("weak"), malformed.message());
         assertInvalid("deleteUser", "user: 'ada' request_id: '1'", "request_id");
         assertInvalid("revokeToken", "id: 'qrt_secret'", "id");
+        String record = "user: 'root' mechanism: 'SCRAM-SHA-512' ";
+        assertInvalid("setScramRecord", "user: 'root' mechanism: 'secret'", "mechanism");
+        assertInvalid("setScramRecord", record + "iterations: 16385", "iterations");
+        assertInvalid("setScramRecord", record + "iterations: 4096", "salt");
+        assertInvalid(
+                "setScramRecord", record + "iterations: 4096 salt: 's' salted_password: 'secret'", "salted_password");
         assertInvalid("setSecurityMode", "", "mode");
         assertInvalid("setQuota", "quota { principal: '*' connections: 18446744073709551615 }", "connections");
         assertInvalid("addAcls", "", "acls");

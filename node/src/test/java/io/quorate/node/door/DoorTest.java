@@ -11,9 +11,9 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Resource;
 import io.quorate.node.cluster.security.Rule;
-import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.Token;
 import io.quorate.node.door.access.Action;
 import io.quorate.node.door.access.Actions;
@@ -53,7 +53,7 @@ class DoorTest implements Caller.Listener {
 
     @BeforeEach
     void logIn() {
-        security.apply(new AccessChange.Bootstrap("admin", Scram.DECOY, true));
+        security.apply(new AccessChange.Bootstrap("admin", Password.DECOY, true));
         security.apply(new AccessChange.CreateUser("ann", false, Optional.empty(), List.of()));
         security.apply(new AccessChange.CreateToken(Token.of(token, "ann", 0, Long.MAX_VALUE, "")));
         security.apply(new AccessChange.AddRules(List.of(

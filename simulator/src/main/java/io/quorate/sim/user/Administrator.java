@@ -3,6 +3,7 @@ package io.quorate.sim.user;
 
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Quota;
 import io.quorate.node.cluster.security.Resource;
 import io.quorate.node.cluster.security.Rule;
@@ -69,8 +70,8 @@ final class Administrator {
     }
 
     /** One iteration, since nobody guesses here. */
-    static Scram hash(String password) {
-        return Scram.derive(password, new byte[Scram.SALT_BYTES], 1);
+    static Password hash(String password) {
+        return Password.of(Scram.derive(Scram.Hash.SHA_256, password, new byte[Scram.SALT_BYTES], 1));
     }
 
     /** The quota comes before the rules, so every node that serves the user knows it. */

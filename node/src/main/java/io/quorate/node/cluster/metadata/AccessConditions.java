@@ -51,8 +51,14 @@ final class AccessConditions {
         boolean closes = change.unwrapped() instanceof AccessChange.SetMode set
                 && set.mode() == SecurityMode.ON
                 && registry.access().mode() != SecurityMode.ON;
-        return new FeatureGate(registry, peers)
-                .whyNotOn(Feature.SECURITY, "users, rights and quotas")
+        FeatureGate gate = new FeatureGate(registry, peers);
+        Feature feature = change.feature();
+        return gate.whyNotOn(Feature.SECURITY, "users, rights and quotas")
+                .or(() -> gate.whyNotOn(
+                        feature,
+                        feature == Feature.KAFKA_RULES
+                                ? "rules with Kafka's operations, resources or names"
+                                : "passwords for SCRAM"))
                 .or(() -> closes ? whyNodeMayStayOpen() : Optional.empty());
     }
 

@@ -2,6 +2,8 @@
 package io.quorate.node.cluster.security;
 
 import io.quorate.node.api.SecurityMode;
+import io.quorate.node.feature.Feature;
+import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -27,10 +29,34 @@ public sealed interface AccessChange {
         REVOKE_TOKEN,
         ADD_RULES,
         REMOVE_RULES,
-        SET_QUOTA
+        SET_QUOTA,
+        SET_SCRAM,
+        SET_SECRET
     }
 
     Kind kind();
+
+    /** Returns the feature that all nodes must have for this change. */
+    default Feature feature() {
+        AccessChange change = unwrapped();
+        return switch (change.kind()) {
+            case BOOTSTRAP -> featureOf(Optional.of(((Bootstrap) change).password()));
+            case CREATE_USER -> featureOf(((CreateUser) change).password());
+            case SET_PASSWORD -> featureOf(Optional.of(((SetPassword) change).password()));
+            case SET_SCRAM, SET_SECRET -> Feature.SCRAM_LOGINS;
+            case ADD_RULES -> featureOf(((AddRules) change).rules());
+            case REMOVE_RULES -> featureOf(((RemoveRules) change).rules());
+            case ONCE, SET_MODE, ALTER_USER, DELETE_USER, CREATE_TOKEN, REVOKE_TOKEN, SET_QUOTA -> Feature.SECURITY;
+        };
+    }
+
+    private static Feature featureOf(Optional<Password> password) {
+        return password.stream().allMatch(Password::fitsLevelOne) ? Feature.SECURITY : Feature.SCRAM_LOGINS;
+    }
+
+    private static Feature featureOf(List<Rule> rules) {
+        return rules.stream().allMatch(Rule::fitsLevelOne) ? Feature.SECURITY : Feature.KAFKA_RULES;
+    }
 
     /** Returns the change that a {@link Once} carries, or else this one. */
     default AccessChange unwrapped() {
@@ -54,7 +80,7 @@ public sealed interface AccessChange {
      *
      * @param closes whether it also switches security on
      */
-    record Bootstrap(String user, Scram password, boolean closes) implements AccessChange {
+    record Bootstrap(String user, Password password, boolean closes) implements AccessChange {
         @Override
         public Kind kind() {
             return Kind.BOOTSTRAP;
@@ -69,7 +95,7 @@ public sealed interface AccessChange {
         }
     }
 
-    record CreateUser(String user, boolean administrator, Optional<Scram> password, List<String> sans)
+    record CreateUser(String user, boolean administrator, Optional<Password> password, List<String> sans)
             implements AccessChange {
         @Override
         public Kind kind() {
@@ -115,16 +141,52 @@ public sealed interface AccessChange {
         }
     }
 
-    record SetPassword(String user, Scram password, boolean keepPrevious) implements AccessChange {
+    record SetPassword(String user, Password password, boolean keepPrevious) implements AccessChange {
         @Override
         public Kind kind() {
             return Kind.SET_PASSWORD;
         }
 
         User applyTo(User before) {
-            List<Scram> passwords = new ArrayList<>(keepPrevious ? before.passwords() : List.of());
+            List<Password> passwords = new ArrayList<>(keepPrevious ? before.passwords() : List.of());
             passwords.add(0, password);
-            return new User(user, before.id(), before.enabled(), before.administrator(), passwords, before.sans());
+            return before.withPasswords(passwords);
+        }
+    }
+
+    /**
+     * Sets or removes the record of one mechanism. A new record replaces each password that has a record of this
+     * mechanism, so the old text stops working for the other mechanism too.
+     *
+     * @param record empty to remove it
+     */
+    record SetScram(String user, Scram.Hash hash, Optional<Password> record) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.SET_SCRAM;
+        }
+
+        User applyTo(User before) {
+            Stream<Password> old = before.passwords().stream();
+            Stream<Password> kept = record.isPresent()
+                    ? old.filter(password -> password.record(hash).isEmpty())
+                    : old.flatMap(password -> password.without(hash).stream());
+            return before.withPasswords(Stream.concat(record.stream(), kept)
+                    .limit(Password.MAX_PER_USER)
+                    .toList());
+        }
+    }
+
+    /** Gives the cluster its {@link AccessState#secret}. It does nothing if the cluster has one. */
+    record SetSecret(Payload secret) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.SET_SECRET;
+        }
+
+        @Override
+        public String toString() {
+            return "SetSecret";
         }
     }
 

@@ -8,13 +8,16 @@ import com.google.protobuf.ByteString;
 import io.quorate.internal.v1.AccessCommand;
 import io.quorate.internal.v1.BootstrapCommand;
 import io.quorate.internal.v1.SetPasswordCommand;
+import io.quorate.internal.v1.SetScramCommand;
 import io.quorate.internal.v1.StoredAccess;
 import io.quorate.internal.v1.StoredPassword;
 import io.quorate.internal.v1.StoredRules;
 import io.quorate.internal.v1.StoredToken;
 import io.quorate.internal.v1.StoredUser;
 import io.quorate.raft.log.Payload;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -54,6 +57,14 @@ public final class AccessCodec {
                         .setPassword(encode(set.password()))
                         .setKeepPrevious(set.keepPrevious()));
             }
+            case SET_SCRAM -> {
+                AccessChange.SetScram set = (AccessChange.SetScram) change;
+                SetScramCommand.Builder message =
+                        SetScramCommand.newBuilder().setUser(set.user()).setSha512(set.hash() == Scram.Hash.SHA_512);
+                set.record().ifPresent(record -> message.setRecord(encode(record)));
+                yield command.setSetScram(message);
+            }
+            case SET_SECRET -> command.setSetSecret(encode(((AccessChange.SetSecret) change).secret()));
             case DELETE_USER -> command.setDeleteUser(((AccessChange.DeleteUser) change).user());
             case CREATE_TOKEN -> command.setCreateToken(encode(((AccessChange.CreateToken) change).token()));
             case REVOKE_TOKEN -> command.setRevokeToken(((AccessChange.RevokeToken) change).id());
@@ -91,6 +102,14 @@ public final class AccessCodec {
                 SetPasswordCommand set = command.getSetPassword();
                 yield new AccessChange.SetPassword(set.getUser(), decode(set.getPassword()), set.getKeepPrevious());
             }
+            case SET_SCRAM -> {
+                SetScramCommand set = command.getSetScram();
+                yield new AccessChange.SetScram(
+                        set.getUser(),
+                        set.getSha512() ? Scram.Hash.SHA_512 : Scram.Hash.SHA_256,
+                        set.hasRecord() ? Optional.of(decode(set.getRecord())) : Optional.empty());
+            }
+            case SET_SECRET -> new AccessChange.SetSecret(decode(command.getSetSecret()));
             case DELETE_USER -> new AccessChange.DeleteUser(command.getDeleteUser());
             case CREATE_TOKEN -> new AccessChange.CreateToken(decode(command.getCreateToken()));
             case REVOKE_TOKEN -> new AccessChange.RevokeToken(command.getRevokeToken());
@@ -114,6 +133,7 @@ public final class AccessCodec {
         image.quotas().forEach((principal, quota) -> stored.addQuotas(toProto(principal, quota)));
         image.requests()
                 .forEach(done -> stored.addRequestsBuilder().setKey(done.key()).setThings(done.things()));
+        image.secret().ifPresent(secret -> stored.setSecret(encode(secret)));
         return stored.build();
     }
 
@@ -132,7 +152,8 @@ public final class AccessCodec {
                 quotas,
                 stored.getRequestsList().stream()
                         .map(done -> new AccessState.Done(done.getKey(), done.getThings()))
-                        .toList());
+                        .toList(),
+                Optional.of(decode(stored.getSecret())).filter(secret -> secret.size() > 0));
     }
 
     private static StoredUser encode(User user) {
@@ -157,21 +178,43 @@ public final class AccessCodec {
                 user.getSansList());
     }
 
-    private static StoredPassword encode(Scram password) {
-        return StoredPassword.newBuilder()
-                .setSalt(encode(password.salt()))
-                .setIterations(password.iterations())
-                .setStoredKey(encode(password.storedKey()))
-                .setServerKey(encode(password.serverKey()))
-                .build();
+    private static StoredPassword encode(Password password) {
+        StoredPassword.Builder stored = password.record(Scram.Hash.SHA_256)
+                .map(AccessCodec::encodeRecord)
+                .orElseGet(StoredPassword::newBuilder);
+        password.record(Scram.Hash.SHA_512).ifPresent(record -> stored.setSha512(encodeRecord(record)));
+        if (!password.fitsLevelOne()) {
+            stored.setId(encode(password.id()));
+        }
+        return stored.build();
     }
 
-    private static Scram decode(StoredPassword password) {
+    private static StoredPassword.Builder encodeRecord(Scram record) {
+        return StoredPassword.newBuilder()
+                .setSalt(encode(record.salt()))
+                .setIterations(record.iterations())
+                .setStoredKey(encode(record.storedKey()))
+                .setServerKey(encode(record.serverKey()));
+    }
+
+    private static Password decode(StoredPassword stored) {
+        List<Scram> records = new ArrayList<>();
+        if (!stored.getStoredKey().isEmpty() || !stored.hasSha512()) {
+            records.add(decodeRecord(Scram.Hash.SHA_256, stored));
+        }
+        if (stored.hasSha512()) {
+            records.add(decodeRecord(Scram.Hash.SHA_512, stored.getSha512()));
+        }
+        return new Password(decode(stored.getId().isEmpty() ? stored.getSalt() : stored.getId()), records);
+    }
+
+    private static Scram decodeRecord(Scram.Hash hash, StoredPassword stored) {
         return new Scram(
-                decode(password.getSalt()),
-                password.getIterations(),
-                decode(password.getStoredKey()),
-                decode(password.getServerKey()));
+                hash,
+                decode(stored.getSalt()),
+                stored.getIterations(),
+                decode(stored.getStoredKey()),
+                decode(stored.getServerKey()));
     }
 
     private static StoredToken encode(Token token) {

@@ -28,6 +28,9 @@ public final class AccessLimits {
     public static final int MAX_RULES = 14_000;
     public static final int MAX_RULES_PER_PRINCIPAL = 500;
 
+    /** Of the name or prefix in a rule, in UTF-8. */
+    public static final int MAX_RULE_NAME_BYTES = 200;
+
     private AccessLimits() {}
 
     static Optional<Refusal> check(String owner, long wanted, String things, int limit) {

@@ -44,6 +44,9 @@ public final class AccessMessages {
             case DELETE -> AclOperation.ACL_OPERATION_DELETE;
             case ALTER -> AclOperation.ACL_OPERATION_ALTER;
             case DESCRIBE -> AclOperation.ACL_OPERATION_DESCRIBE;
+            case DESCRIBE_CONFIGS -> AclOperation.ACL_OPERATION_DESCRIBE_CONFIGS;
+            case ALTER_CONFIGS -> AclOperation.ACL_OPERATION_ALTER_CONFIGS;
+            case IDEMPOTENT_WRITE -> AclOperation.ACL_OPERATION_IDEMPOTENT_WRITE;
             case ALL -> AclOperation.ACL_OPERATION_ALL;
         };
     }
@@ -56,6 +59,9 @@ public final class AccessMessages {
             case ACL_OPERATION_DELETE -> Operation.DELETE;
             case ACL_OPERATION_ALTER -> Operation.ALTER;
             case ACL_OPERATION_DESCRIBE -> Operation.DESCRIBE;
+            case ACL_OPERATION_DESCRIBE_CONFIGS -> Operation.DESCRIBE_CONFIGS;
+            case ACL_OPERATION_ALTER_CONFIGS -> Operation.ALTER_CONFIGS;
+            case ACL_OPERATION_IDEMPOTENT_WRITE -> Operation.IDEMPOTENT_WRITE;
             case ACL_OPERATION_ALL -> Operation.ALL;
             case ACL_OPERATION_UNSPECIFIED, UNRECOGNIZED ->
                 throw new IllegalArgumentException("this release does not know the operation");
@@ -66,6 +72,7 @@ public final class AccessMessages {
         return switch (kind) {
             case TOPIC -> ResourceKind.RESOURCE_KIND_TOPIC;
             case GROUP -> ResourceKind.RESOURCE_KIND_GROUP;
+            case TRANSACTION -> ResourceKind.RESOURCE_KIND_TRANSACTION;
             case CLUSTER -> ResourceKind.RESOURCE_KIND_CLUSTER;
         };
     }
@@ -74,6 +81,7 @@ public final class AccessMessages {
         return switch (kind) {
             case RESOURCE_KIND_TOPIC -> Resource.Kind.TOPIC;
             case RESOURCE_KIND_GROUP -> Resource.Kind.GROUP;
+            case RESOURCE_KIND_TRANSACTION -> Resource.Kind.TRANSACTION;
             case RESOURCE_KIND_CLUSTER -> Resource.Kind.CLUSTER;
             case RESOURCE_KIND_UNSPECIFIED, UNRECOGNIZED ->
                 throw new IllegalArgumentException("this release does not know the kind");

@@ -5,6 +5,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.SecurityMode;
+import io.quorate.raft.log.Payload;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +33,8 @@ public final class AccessState {
             List<Token> tokens,
             List<Rule> rules,
             SortedMap<String, Quota> quotas,
-            List<Done> requests) {}
+            List<Done> requests,
+            Optional<Payload> secret) {}
 
     /** The result of an {@link AccessChange.Once}. */
     public record Done(String key, int things) {}
@@ -46,6 +48,7 @@ public final class AccessState {
     private final Map<String, Done> requests = new LinkedHashMap<>();
 
     private SecurityMode mode = SecurityMode.OFF;
+    private Optional<Payload> secret = Optional.empty();
     private long revision;
     private long lastUserId;
 
@@ -56,6 +59,7 @@ public final class AccessState {
         revision = image.revision();
         lastUserId = image.lastUserId();
         mode = image.mode();
+        secret = image.secret();
         image.users().forEach(users::put);
         image.tokens().forEach(tokens::put);
         image.rules().forEach(rules::add);
@@ -65,7 +69,15 @@ public final class AccessState {
 
     public Image image() {
         return new Image(
-                revision, lastUserId, mode, users(), tokens(), rules(), quotas(), List.copyOf(requests.values()));
+                revision,
+                lastUserId,
+                mode,
+                users(),
+                tokens(),
+                rules(),
+                quotas(),
+                List.copyOf(requests.values()),
+                secret);
     }
 
     // ---- questions
@@ -82,6 +94,11 @@ public final class AccessState {
     /** Whether the cluster has a user, or a mode other than off. */
     public boolean isInUse() {
         return mode != SecurityMode.OFF || !users.all().isEmpty();
+    }
+
+    /** Random bytes that only the nodes know, and that never change. Empty until shortly after the first user. */
+    public Optional<Payload> secret() {
+        return secret;
     }
 
     public boolean hasHadUser() {
@@ -202,6 +219,19 @@ public final class AccessState {
             case SET_PASSWORD -> {
                 AccessChange.SetPassword set = (AccessChange.SetPassword) change;
                 yield users.find(set.user()).flatMap(user -> setPassword(user, set));
+            }
+            case SET_SCRAM -> {
+                AccessChange.SetScram set = (AccessChange.SetScram) change;
+                yield users.find(set.user())
+                        .flatMap(
+                                user -> set.applyTo(user).equals(user) ? changed(0) : replace(user, set.applyTo(user)));
+            }
+            case SET_SECRET -> {
+                // A snapshot of revision 0 could not keep it. No decision depends on it, so the revision stays.
+                if (secret.isEmpty() && hasHadUser()) {
+                    secret = Optional.of(((AccessChange.SetSecret) change).secret());
+                }
+                yield changed(0);
             }
             case DELETE_USER ->
                 user(((AccessChange.DeleteUser) change).user())

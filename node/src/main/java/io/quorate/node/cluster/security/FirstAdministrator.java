@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** The user that {@code auth.admin_file} names. The node keeps only the hash of the password. */
-public record FirstAdministrator(String user, Scram password) {
+public record FirstAdministrator(String user, Password password) {
     /** Read one byte more than this, so that {@link #parse} can reject a longer file. */
     public static final int MAX_FILE_BYTES = 4_096;
 
@@ -31,11 +31,11 @@ public record FirstAdministrator(String user, Scram password) {
         if (!password.equals(password.strip())) {
             throw new IllegalArgumentException("the password begins or ends with a space; remove it");
         }
-        Optional<String> flaw = Scram.flawOf(password);
+        Optional<String> flaw = Password.flawOf(password);
         if (flaw.isPresent()) {
             throw new IllegalArgumentException(flaw.get());
         }
-        return new FirstAdministrator(fields[0], Scram.derive(password, random));
+        return new FirstAdministrator(fields[0], Password.derive(password, Optional.empty(), random));
     }
 
     private static String textOf(byte[] file) {

@@ -12,7 +12,21 @@ public enum Operation {
     ALTER,
     DESCRIBE,
     /** Only in rules: every operation. */
-    ALL;
+    ALL,
+    /** The part of DESCRIBE that reads settings over Kafka's protocol. */
+    DESCRIBE_CONFIGS,
+    /** The part of ALTER that changes settings. */
+    ALTER_CONFIGS,
+    /** Kafka's tools write it. No action needs it. */
+    IDEMPOTENT_WRITE;
+
+    /** Whether a rule about this operation is also about the other one. */
+    boolean includes(Operation other) {
+        return this == other
+                || this == ALL
+                || (this == DESCRIBE && other == DESCRIBE_CONFIGS)
+                || (this == ALTER && other == ALTER_CONFIGS);
+    }
 
     /** Returns the name in lower case, as users write it. */
     public String label() {

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.security;
 
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /**
  * The object of an {@link Operation}.
@@ -15,7 +17,9 @@ public record Resource(Kind kind, String name) {
     public enum Kind {
         TOPIC,
         GROUP,
-        CLUSTER;
+        CLUSTER,
+        /** A transactional id. Kafka's tools write rules for it. No action needs them. */
+        TRANSACTION;
 
         /** Returns the name in lower case, as users write it. */
         public String label() {
@@ -24,10 +28,27 @@ public record Resource(Kind kind, String name) {
 
         /** Returns the operations that a rule for this kind may name. */
         public List<Operation> operations() {
+            List<Operation> further =
+                    switch (this) {
+                        case TOPIC, GROUP -> List.of(Operation.DESCRIBE_CONFIGS, Operation.ALTER_CONFIGS);
+                        case CLUSTER ->
+                            List.of(
+                                    Operation.CREATE,
+                                    Operation.DESCRIBE_CONFIGS,
+                                    Operation.ALTER_CONFIGS,
+                                    Operation.IDEMPOTENT_WRITE);
+                        case TRANSACTION -> List.of(Operation.WRITE, Operation.DESCRIBE, Operation.ALL);
+                    };
+            return Stream.concat(operationsOfLevelOne().stream(), further.stream())
+                    .toList();
+        }
+
+        List<Operation> operationsOfLevelOne() {
             return switch (this) {
-                case TOPIC -> List.of(Operation.values());
+                case TOPIC -> List.copyOf(EnumSet.range(Operation.READ, Operation.ALL));
                 case GROUP -> List.of(Operation.READ, Operation.DELETE, Operation.DESCRIBE, Operation.ALL);
                 case CLUSTER -> List.of(Operation.ALTER, Operation.DESCRIBE, Operation.ALL);
+                case TRANSACTION -> List.of();
             };
         }
     }

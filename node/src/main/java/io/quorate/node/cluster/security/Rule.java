@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.security;
 
+import java.util.regex.Pattern;
+
 /**
  * One entry of the access control list.
  *
@@ -8,10 +10,33 @@ package io.quorate.node.cluster.security;
  * @param prefix whether the rule covers all names that begin with the resource's name, except internal topics
  */
 public record Rule(String principal, Operation operation, Resource resource, boolean prefix, boolean deny) {
+    private static final Pattern NAME_OF_LEVEL_ONE = Pattern.compile("[A-Za-z0-9._-]*");
+
     boolean covers(Operation asked, Resource on) {
-        // A client cannot use a topic or group without describing it first.
-        boolean implied = !deny && asked == Operation.DESCRIBE;
-        return (operation == asked || operation == Operation.ALL || implied) && covers(on);
+        if (asked == Operation.CREATE && operation == asked && resource.kind() == Resource.Kind.CLUSTER) {
+            return on.equals(resource) || (on.kind() == Resource.Kind.TOPIC && !on.isInternal());
+        }
+        return (operation.includes(asked) || implies(asked)) && covers(on);
+    }
+
+    /**
+     * A client cannot use a topic or group without describing it first. But describing the cluster reveals all names, so
+     * the small rights on it must not imply that.
+     */
+    private boolean implies(Operation asked) {
+        if (deny || !Operation.DESCRIBE.includes(asked)) {
+            return false;
+        }
+        return resource.kind() != Resource.Kind.CLUSTER
+                || operation == Operation.ALTER
+                || (operation == Operation.ALTER_CONFIGS && asked == Operation.DESCRIBE_CONFIGS);
+    }
+
+    /** Whether a node of feature level 1 can read this rule, decide by it and remove it. */
+    boolean fitsLevelOne() {
+        return resource.kind().operationsOfLevelOne().contains(operation)
+                && (resource.isInternal()
+                        || NAME_OF_LEVEL_ONE.matcher(resource.name()).matches());
     }
 
     private boolean covers(Resource on) {

@@ -2,15 +2,35 @@
 package io.quorate.node.cluster.security;
 
 import io.quorate.node.api.ClusterView;
+import io.quorate.raft.log.Payload;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
  * The facts about security that a node gets from its process.
  *
  * @param ports supplies the present state of the node's ports; called on the event loop
+ * @param secret bytes that nobody can guess. They become the {@link AccessState#secret} if this node leads first
  */
-public record SecuritySetup(Optional<FirstAdministrator> firstAdministrator, Supplier<ClusterView.PortsView> ports) {
+public record SecuritySetup(
+        Optional<FirstAdministrator> firstAdministrator,
+        Supplier<ClusterView.PortsView> ports,
+        Optional<Payload> secret) {
+    public static final int SECRET_BYTES = 32;
+
     public static final SecuritySetup NONE =
             new SecuritySetup(Optional.empty(), () -> ClusterView.PortsView.PLAIN_ON_LOOPBACK);
+
+    /** For a node that proposes no secret. */
+    public SecuritySetup(Optional<FirstAdministrator> firstAdministrator, Supplier<ClusterView.PortsView> ports) {
+        this(firstAdministrator, ports, Optional.empty());
+    }
+
+    /** @param random fills an array with bytes that nobody can guess */
+    public SecuritySetup withSecret(Consumer<byte[]> random) {
+        byte[] bytes = new byte[SECRET_BYTES];
+        random.accept(bytes);
+        return new SecuritySetup(firstAdministrator, ports, Optional.of(Payload.wrap(bytes)));
+    }
 }

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  * @param sans subject alternative names that identify the user, as {@link #normalSan} writes them
  */
 public record User(
-        String name, long id, boolean enabled, boolean administrator, List<Scram> passwords, List<String> sans) {
+        String name, long id, boolean enabled, boolean administrator, List<Password> passwords, List<String> sans) {
     /** In rules and quotas: every user who has logged in. */
     public static final String EVERY = "*";
 
@@ -26,6 +26,10 @@ public record User(
     public User {
         passwords = List.copyOf(passwords);
         sans = List.copyOf(sans);
+    }
+
+    User withPasswords(List<Password> others) {
+        return new User(name, id, enabled, administrator, others, sans);
     }
 
     boolean hasStoredLogin() {

@@ -70,8 +70,6 @@ public final class Caller {
     private final Callers all;
     private final Security security;
     private final Origin origin;
-    private final Credentials credentials;
-    private final Identity identity;
     private final Listener listener;
     private final Tenant tenant;
     private final Pace pace;
@@ -79,6 +77,8 @@ public final class Caller {
     /** The action for which the caller has logged in. It names the caller's permits in the audit log. */
     private final Action.Kind opening;
 
+    private Credentials credentials;
+    private Identity identity;
     /** The rights of the opening action while it goes on. The whole caller ends without one of them. */
     private List<Right> rights = List.of();
 
@@ -256,6 +256,33 @@ public final class Caller {
                     }
                     return this;
                 })));
+    }
+
+    /** Takes over a further login of the same user. The caller's sessions, reads and quota stay as they are. */
+    Result<Caller> renew(Credentials shown, Identity found) {
+        Optional<Refusal> unserved = ended.or(this::outage);
+        if (unserved.isPresent()) {
+            return new Result.Refused<>(unserved.get());
+        }
+        boolean sameUser = found instanceof Login next
+                && login().filter(now -> now.userId() == next.userId()).isPresent();
+        Optional<Stranger> refused =
+                found.whyInvalid(security).or(() -> sameUser ? Optional.empty() : Optional.of(Stranger.ANOTHER_USER));
+        if (refused.isPresent()) {
+            Stranger stranger = refused.get();
+            security.audit(new AuditEvent(
+                    Outcome.REFUSED,
+                    stranger.user(),
+                    shown.label(origin),
+                    origin.address(),
+                    opening.name(),
+                    "",
+                    stranger.cause()));
+            return new Result.Refused<>(stranger.refusal());
+        }
+        credentials = shown;
+        identity = found;
+        return new Result.Ok<>(this);
     }
 
     <T> void enter(Action action, Grant.Work<T> work, Consumer<Result<T>> answer) {

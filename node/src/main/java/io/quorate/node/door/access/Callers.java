@@ -5,11 +5,13 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.SecurityMode;
+import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.door.login.Authenticator;
 import io.quorate.node.door.login.Credentials;
 import io.quorate.node.door.login.Origin;
 import io.quorate.node.door.login.RecheckWhenCurrent;
+import io.quorate.node.door.login.ScramExchange;
 import io.quorate.node.door.quota.Quotas;
 import io.quorate.node.seam.EventLoop;
 import java.util.LinkedHashSet;
@@ -75,6 +77,14 @@ public final class Callers {
                             this, origin, credentials, identity, opening.kind, listener)
                     .admit(then));
         }
+    }
+
+    public void challenge(Origin origin, Scram.Hash hash, String message, Consumer<Result<ScramExchange>> then) {
+        logins.challenge(origin, hash, message, then);
+    }
+
+    public void renew(Caller caller, Credentials credentials, Consumer<Result<Caller>> then) {
+        logins.identify(credentials, caller.origin(), identity -> then.accept(caller.renew(credentials, identity)));
     }
 
     public <T> void enter(Caller caller, Action action, Grant.Work<T> work, Consumer<Result<T>> answer) {

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.login;
 
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
 import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.Token;
 import io.quorate.node.cluster.security.User;
 import io.quorate.node.seam.EventLoop;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -18,6 +22,7 @@ public final class Authenticator {
     private final Security security;
     private final RecheckWhenCurrent recheck;
     private final Passwords passwords;
+    private final ScramLogins scram;
 
     /**
      * @param hashing a thread other than the loop
@@ -27,7 +32,20 @@ public final class Authenticator {
         this.cluster = cluster;
         this.security = security;
         this.recheck = new RecheckWhenCurrent(security);
-        this.passwords = new Passwords(security, loop, hashing, random);
+        Guesses guesses = new Guesses(security, loop.clock());
+        this.passwords = new Passwords(security, guesses, loop, hashing, random);
+        this.scram = new ScramLogins(security, guesses, recheck, random);
+    }
+
+    /** Answers the first message of SCRAM, for known and unknown names alike. */
+    public void challenge(Origin origin, Scram.Hash hash, String message, Consumer<Result<ScramExchange>> then) {
+        Optional<Refusal> refusal = security.whyUnknown()
+                .or(() -> origin.encrypted() ? Optional.empty() : Optional.of(Stranger.IN_PLAIN_TEXT.refusal()));
+        if (refusal.isPresent()) {
+            then.accept(new Result.Refused<>(refusal.get()));
+        } else {
+            scram.challenge(hash, message, then);
+        }
     }
 
     /** Answers at once, unless the credentials are new to this node or wrong. */
@@ -40,10 +58,14 @@ public final class Authenticator {
                             certificate ->
                                     recheck.check(() -> byCertificate(certificate), Login.class::isInstance, 0, then),
                             () -> then.accept(Stranger.WITHOUT_CREDENTIALS));
+        } else if (credentials instanceof Credentials.Unusable unusable) {
+            then.accept(Stranger.told(unusable.why(), unusable.why()));
         } else if (!origin.encrypted()) {
             then.accept(Stranger.IN_PLAIN_TEXT);
         } else if (credentials instanceof Credentials.Bearer bearer) {
             recheck.check(() -> byToken(bearer.token()), Login.class::isInstance, 0, then);
+        } else if (credentials instanceof Credentials.Proof proof) {
+            then.accept(scram.check(proof.exchange(), proof.message(), origin));
         } else if (!(credentials instanceof Credentials.Password shown)) {
             then.accept(Stranger.MALFORMED);
         } else if (User.isName(shown.user())) {

@@ -31,6 +31,31 @@ public sealed interface Credentials {
         }
     }
 
+    /** @param message the client's final message of SCRAM */
+    record Proof(ScramExchange exchange, String message) implements Credentials {
+        @Override
+        public String label(Origin origin) {
+            return "password";
+        }
+
+        @Override
+        public String toString() {
+            return "Proof";
+        }
+    }
+
+    /**
+     * An attempt to log in that the protocol could not carry through.
+     *
+     * @param why for the client and the audit log; it quotes nothing that the client has sent
+     */
+    record Unusable(String why) implements Credentials {
+        @Override
+        public String label(Origin origin) {
+            return "";
+        }
+    }
+
     record Bearer(String token) implements Credentials {
         @Override
         public String label(Origin origin) {

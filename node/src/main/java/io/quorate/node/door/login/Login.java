@@ -2,7 +2,7 @@
 package io.quorate.node.door.login;
 
 import io.quorate.node.cluster.security.AccessState;
-import io.quorate.node.cluster.security.Scram;
+import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.Token;
 import io.quorate.node.cluster.security.User;
@@ -12,7 +12,7 @@ import java.util.Optional;
 /**
  * A user who has shown a credential. The login lasts as long as that credential does.
  *
- * @param credential the salt of a password, the id of a token, or a registered name of a certificate; empty for a
+ * @param credential the id of a password or a token, or a registered name of a certificate; empty for a
  *     certificate with the user's URN
  * @param expiresMillis the first time at which the login is not valid, in ms since 1970
  */
@@ -23,16 +23,16 @@ public record Login(String user, long userId, Kind kind, String credential, long
         CERTIFICATE
     }
 
-    static Login of(User user, Scram password) {
-        return new Login(user.name(), user.id(), Kind.PASSWORD, saltOf(password), Long.MAX_VALUE);
+    static Login of(User user, Password password) {
+        return new Login(user.name(), user.id(), Kind.PASSWORD, idOf(password), Long.MAX_VALUE);
     }
 
     static Login of(User user, Token token) {
         return new Login(user.name(), user.id(), Kind.TOKEN, token.id(), token.expiresMillis());
     }
 
-    private static String saltOf(Scram password) {
-        return HexFormat.of().formatHex(password.salt().toByteArray());
+    private static String idOf(Password password) {
+        return HexFormat.of().formatHex(password.id().toByteArray());
     }
 
     @Override
@@ -52,7 +52,7 @@ public record Login(String user, long userId, Kind kind, String credential, long
 
     private boolean isKept(User owner, AccessState state) {
         return switch (kind) {
-            case PASSWORD -> owner.passwords().stream().map(Login::saltOf).anyMatch(credential::equals);
+            case PASSWORD -> owner.passwords().stream().map(Login::idOf).anyMatch(credential::equals);
             case TOKEN ->
                 state.token(credential)
                         .filter(token -> token.user().equals(user))

@@ -7,9 +7,7 @@ import com.google.common.base.Suppliers;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hashing;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.cluster.security.Scram;
+import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.User;
 import io.quorate.node.seam.EventLoop;
@@ -32,38 +30,16 @@ import java.util.stream.IntStream;
  * client with an outdated password does not slow down its neighbours. Event loop only.
  */
 final class Passwords {
-    static final int GUESSES_PER_USER = 10;
-    static final int GUESSES_PER_ADDRESS = 100;
-
-    /** A failure always costs as many hashes as a user can have passwords, so its duration reveals nothing. */
-    private static final int HASHES = 2;
-
     private static final int KEY_BYTES = 32;
 
-    private static final Refusal SLOWED = Refusal.of(
-                    Reason.UNAUTHENTICATED,
-                    "too many wrong passwords came from this address; after " + GUESSES_PER_USER + " for one user or "
-                            + GUESSES_PER_ADDRESS
-                            + " in all, one is checked per second; wait, or use a token or a certificate")
-            .retryAfter(GuessLimit.PAUSE_MILLIS);
-
     /** @param fingerprint of address, user and password; its {@code equals} takes constant time */
-    private record Attempt(String user, String network, HashCode fingerprint) {
-        String source() {
-            return network + " " + user;
-        }
-    }
+    private record Attempt(String user, String network, HashCode fingerprint) {}
 
     private final Security security;
     private final EventLoop loop;
     private final Executor hashing;
     private final Supplier<HashFunction> fingerprints;
-    private final GuessLimit byUser;
-
-    /** Unknown names count alike, but apart: a flood of them must not push real users out of the table. */
-    private final GuessLimit byUnknownUser;
-
-    private final GuessLimit byAddress;
+    private final Guesses guesses;
     private final WaitingLogins waiting = new WaitingLogins();
     private final Map<HashCode, Login> proven = new RecentMap<>();
 
@@ -71,12 +47,12 @@ final class Passwords {
     private final Set<HashCode> counted = Collections.newSetFromMap(new RecentMap<>());
 
     /** The stored passwords that a guess did not match. It is hashed again only after they have changed. */
-    private final Map<HashCode, List<Scram>> mismatches = new RecentMap<>();
+    private final Map<HashCode, List<Password>> mismatches = new RecentMap<>();
 
     /** By connection and user: the last password, if it was right. */
     private final Map<String, HashCode> shown = new RecentMap<>();
 
-    Passwords(Security security, EventLoop loop, Executor hashing, Consumer<byte[]> random) {
+    Passwords(Security security, Guesses guesses, EventLoop loop, Executor hashing, Consumer<byte[]> random) {
         this.security = security;
         this.loop = loop;
         this.hashing = hashing;
@@ -84,9 +60,7 @@ final class Passwords {
         random.accept(key);
         // A node without passwords never loads the JDK's cryptography.
         this.fingerprints = Suppliers.memoize(() -> Hashing.hmacSha256(key));
-        this.byUser = new GuessLimit(GUESSES_PER_USER, loop.clock());
-        this.byUnknownUser = new GuessLimit(GUESSES_PER_USER, loop.clock());
-        this.byAddress = new GuessLimit(GUESSES_PER_ADDRESS, loop.clock());
+        this.guesses = guesses;
     }
 
     /** @param user has the form of a user's name */
@@ -97,8 +71,8 @@ final class Passwords {
         String connection = origin.connection() + " " + user;
         // Any other password ends the exemption, because a guesser may have got the port of a closed connection.
         boolean exempt = fingerprint.equals(shown.remove(connection)) || counted.contains(fingerprint);
-        if (!exempt && !limitOf(user).allows(attempt.source())) {
-            then.accept(slowed(user));
+        if (!exempt && !guesses.allows(user, network)) {
+            then.accept(guesses.slowed(user));
             return;
         }
         Consumer<Identity> answer = identity -> {
@@ -115,16 +89,12 @@ final class Passwords {
         }
     }
 
-    private GuessLimit limitOf(String user) {
-        return security.state().user(user).isPresent() ? byUser : byUnknownUser;
-    }
-
     private void checkUnknown(Attempt attempt, String password, Consumer<Identity> then) {
         if (counted.add(attempt.fingerprint())) {
-            limitOf(attempt.user()).count(attempt.source());
+            guesses.count(attempt.user(), attempt.network());
         }
-        if (!byAddress.allows(attempt.network())) {
-            then.accept(slowed(attempt.user()));
+        if (!guesses.byAddress.allows(attempt.network())) {
+            then.accept(guesses.slowed(attempt.user()));
         } else if (!waiting.hasRoom(attempt.network(), attempt.fingerprint())) {
             then.accept(WaitingLogins.OVERLOADED);
         } else if (waiting.add(attempt.network(), attempt.fingerprint(), then)) {
@@ -134,9 +104,9 @@ final class Passwords {
 
     private void hash(Attempt attempt, String password) {
         Optional<User> user = security.state().user(attempt.user());
-        List<Scram> stored = user.filter(User::enabled).map(User::passwords).orElse(List.of());
+        List<Password> stored = user.filter(User::enabled).map(User::passwords).orElse(List.of());
         if (stored.equals(mismatches.get(attempt.fingerprint()))) {
-            waiting.answer(attempt.fingerprint(), rejected(user));
+            waiting.answer(attempt.fingerprint(), Stranger.withWrongPassword(user));
             return;
         }
         hashing.execute(() -> {
@@ -146,34 +116,25 @@ final class Passwords {
         });
     }
 
-    private static Optional<Scram> match(List<Scram> stored, String password) {
-        return IntStream.range(0, HASHES)
-                .mapToObj(i -> i < stored.size() ? stored.get(i) : Scram.DECOY)
+    /** A failure always costs as many hashes as a user can have passwords, so its duration reveals nothing. */
+    private static Optional<Password> match(List<Password> stored, String password) {
+        return IntStream.range(0, Password.MAX_PER_USER)
+                .mapToObj(i -> i < stored.size() ? stored.get(i) : Password.DECOY)
                 .filter(candidate -> candidate.matches(password))
                 .findFirst();
     }
 
     private void onRight(Attempt attempt, Login login) {
         counted.remove(attempt.fingerprint());
-        byUser.forgive(attempt.source());
+        guesses.forgive(attempt.user(), attempt.network());
         proven.put(attempt.fingerprint(), login);
         waiting.answer(attempt.fingerprint(), login);
     }
 
-    private void onWrong(Attempt attempt, List<Scram> stored, Optional<User> user) {
+    private void onWrong(Attempt attempt, List<Password> stored, Optional<User> user) {
         mismatches.put(attempt.fingerprint(), stored);
-        byAddress.count(attempt.network());
+        guesses.byAddress.count(attempt.network());
         proven.remove(attempt.fingerprint());
-        waiting.answer(attempt.fingerprint(), rejected(user));
-    }
-
-    private static Stranger rejected(Optional<User> user) {
-        return user.map(known ->
-                        Stranger.rejected(known.name(), known.enabled() ? "wrong password" : "the user is disabled"))
-                .orElseGet(() -> Stranger.rejected("", "unknown user"));
-    }
-
-    private Stranger slowed(String user) {
-        return new Stranger(SLOWED, security.state().user(user).map(User::name).orElse(""), "too many wrong passwords");
+        waiting.answer(attempt.fingerprint(), Stranger.withWrongPassword(user));
     }
 }

@@ -4,6 +4,7 @@ package io.quorate.node.door.login;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.cluster.security.Security;
+import io.quorate.node.cluster.security.User;
 import java.util.Optional;
 
 /**
@@ -18,6 +19,9 @@ public record Stranger(Refusal refusal, String user, String cause) implements Id
             "this cluster needs a login; connect with TLS, and give a password, a token or a client certificate",
             "no credentials");
 
+    public static final Stranger ANOTHER_USER = told(
+            "a connection can log in again only as the same user; open another connection",
+            "another user on a connection that has logged in");
     static final Stranger IN_PLAIN_TEXT = told(
             "passwords and tokens are accepted only over TLS; connect with TLS, and replace the secret that was sent in plain text",
             "credentials in plain text");
@@ -30,12 +34,18 @@ public record Stranger(Refusal refusal, String user, String cause) implements Id
             Reason.UNAUTHENTICATED,
             "the password, token or certificate is wrong, expired or revoked; an administrator finds the cause in the audit log");
 
-    private static Stranger told(String message, String cause) {
+    static Stranger told(String message, String cause) {
         return new Stranger(Refusal.of(Reason.UNAUTHENTICATED, message), "", cause);
     }
 
     static Stranger rejected(String user, String cause) {
         return new Stranger(REJECTED, user, cause);
+    }
+
+    /** @param user empty if the name is unknown */
+    static Stranger withWrongPassword(Optional<User> user) {
+        return user.map(known -> rejected(known.name(), known.enabled() ? "wrong password" : "the user is disabled"))
+                .orElseGet(() -> rejected("", "unknown user"));
     }
 
     @Override

@@ -119,6 +119,11 @@ final class Routes {
                 Route.of("PATCH", USER, SecurityServiceGrpc.getAlterUserMethod(), "Change or disable a user"),
                 Route.of("DELETE", USER, SecurityServiceGrpc.getDeleteUserMethod(), "Delete a user"),
                 Route.of("POST", USER + "/password", SecurityServiceGrpc.getSetPasswordMethod(), "Set a password"),
+                Route.of(
+                        "POST",
+                        USER + "/scram",
+                        SecurityServiceGrpc.getSetScramRecordMethod(),
+                        "Set or remove a record of SCRAM"),
                 Route.of("GET", "/v1/tokens", SecurityServiceGrpc.getListTokensMethod(), "List the tokens"),
                 Route.of("POST", "/v1/tokens", SecurityServiceGrpc.getCreateTokenMethod(), "Create a token"),
                 Route.of("DELETE", "/v1/tokens/{id}", SecurityServiceGrpc.getRevokeTokenMethod(), "Revoke a token"));

@@ -17,6 +17,8 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessLimits;
+import io.quorate.node.cluster.security.Password;
+import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.Token;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.raft.log.EntryId;
@@ -34,6 +36,9 @@ import org.junit.jupiter.api.Test;
 
 @DisplayName("Users and rights in the registry")
 class StoredAccessTest {
+    private static final Scram SHA_512 = Scram.decoy(Scram.Hash.SHA_512, new byte[] {1});
+    private static final Password BOTH_RECORDS =
+            new Password(Payload.utf8("id"), List.of(password("a").records().get(0), SHA_512));
     private static final Payload VERSION_4 = Payload.wrap(HexFormat.of()
             .parseHex(
                     "080410012801325e" // version 4, next group, feature level
@@ -138,6 +143,11 @@ class StoredAccessTest {
                         OptionalInt.of(0)),
                 disable("ada"),
                 new AccessChange.SetPassword("ada", password("c"), true),
+                new AccessChange.SetPassword("ada", BOTH_RECORDS, true),
+                new AccessChange.SetScram("ada", Scram.Hash.SHA_512, Optional.of(Password.imported(SHA_512))),
+                new AccessChange.SetScram("ada", Scram.Hash.SHA_256, Optional.empty()),
+                new AccessChange.SetSecret(Payload.utf8("secret")),
+                add("allow ada WRITE TRANSACTION t", "deny ada ALTER_CONFIGS CLUSTER"),
                 new AccessChange.DeleteUser("ada"),
                 new AccessChange.RevokeToken("t"),
                 new AccessChange.Once("k", new AccessChange.CreateToken(BOUND)),

@@ -13,8 +13,8 @@ public final class AccessChanges {
     private AccessChanges() {}
 
     /** A record that matches no password and costs no time. */
-    public static Scram password(String salt) {
-        return new Scram(Payload.utf8(salt), 1, Payload.utf8("k"), Payload.utf8("s"));
+    public static Password password(String salt) {
+        return Password.of(new Scram(Scram.Hash.SHA_256, Payload.utf8(salt), 1, Payload.utf8("k"), Payload.utf8("s")));
     }
 
     public static AccessChange user(String name, String... sans) {

@@ -18,7 +18,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.SecurityMode;
+import io.quorate.node.feature.Feature;
 import io.quorate.raft.Prng;
+import io.quorate.raft.log.Payload;
 import io.quorate.v1.ListAclsResponse;
 import java.util.List;
 import java.util.Optional;
@@ -63,6 +65,15 @@ class AccessStateTest {
         "allow bob READ TOPIC orders, READ, orders, NO_RULE",
         "allow * ALL TOPIC or*, DELETE, orders, ALLOWED_BY_RULE",
         "allow ada ALL TOPIC *, READ, @audit, NO_RULE",
+        "allow ada CREATE CLUSTER, CREATE, orders, ALLOWED_BY_RULE",
+        "allow ada CREATE CLUSTER, DESCRIBE, orders, NO_RULE",
+        "allow ada ALL CLUSTER, CREATE, orders, NO_RULE",
+        "allow ada CREATE CLUSTER;deny ada CREATE TOPIC or*, CREATE, orders, DENIED_BY_RULE",
+        "allow ada ALTER TOPIC orders, ALTER_CONFIGS, orders, ALLOWED_BY_RULE",
+        "allow ada ALTER_CONFIGS TOPIC orders, ALTER, orders, NO_RULE",
+        "allow ada ALTER_CONFIGS TOPIC orders;deny ada ALTER TOPIC *, ALTER_CONFIGS, orders, DENIED_BY_RULE",
+        "allow ada READ TOPIC orders;deny ada DESCRIBE_CONFIGS TOPIC *, DESCRIBE_CONFIGS, orders, DENIED_BY_RULE",
+        "allow ada ALL TRANSACTION *, WRITE, orders, NO_RULE",
         "allow ada READ TOPIC @audit, READ, @audit, ALLOWED_BY_RULE",
         "allow ada READ TOPIC orders;deny * ALL TOPIC o*, READ, orders, DENIED_BY_RULE",
         "allow ada ALL TOPIC *;deny ada WRITE TOPIC orders, DESCRIBE, orders, ALLOWED_BY_RULE"
@@ -73,6 +84,69 @@ class AccessStateTest {
 
         assertEquals(
                 cause, state.decide("ada", operation, Resource.topic(topic)).cause());
+    }
+
+    @ParameterizedTest(name = "{0}: {1}")
+    @CsvSource({
+        "ALTER,true",
+        "ALL,true",
+        "CREATE,false",
+        "IDEMPOTENT_WRITE,false",
+        "DESCRIBE_CONFIGS,false",
+        "ALTER_CONFIGS,false"
+    })
+    @DisplayName("reveal all names only to a user with a large right on the cluster")
+    void describesCluster(String operation, boolean allowed) {
+        given(user("ada"), add("allow ada " + operation + " CLUSTER"));
+
+        assertEquals(
+                allowed,
+                state.decide("ada", Operation.DESCRIBE, Resource.CLUSTER).allowed());
+    }
+
+    @Test
+    @DisplayName("end a whole password when one of its records is replaced, and keep a password of the other mechanism")
+    void scramRecords() {
+        Scram sha512 = Scram.decoy(Scram.Hash.SHA_512, new byte[] {1});
+        Password both =
+                new Password(Payload.utf8("id"), List.of(password("b").records().get(0), sha512));
+        Password imported = Password.imported(sha512);
+        given(user("ada"), new AccessChange.SetPassword("ada", both, true));
+
+        given(new AccessChange.SetScram("ada", Scram.Hash.SHA_512, Optional.of(imported)));
+        assertEquals(
+                List.of(imported, password("a")),
+                state.user("ada").orElseThrow().passwords());
+
+        given(new AccessChange.SetScram("ada", Scram.Hash.SHA_256, Optional.empty()));
+        assertEquals(List.of(imported), state.user("ada").orElseThrow().passwords());
+    }
+
+    @Test
+    @DisplayName("keep their first secret, also in a snapshot")
+    void secret() {
+        given(
+                user("ada"),
+                new AccessChange.SetSecret(Payload.utf8("1")),
+                new AccessChange.SetSecret(Payload.utf8("2")));
+
+        AccessState restored = new AccessState(AccessCodec.decode(AccessCodec.encode(state.image())));
+
+        assertEquals(Optional.of(Payload.utf8("1")), restored.secret());
+    }
+
+    @ParameterizedTest(name = "{0}: {1}")
+    @CsvSource({
+        "allow ada ALL TOPIC or*, SECURITY",
+        "allow ada READ TOPIC @audit, SECURITY",
+        "allow ada CREATE CLUSTER, KAFKA_RULES",
+        "allow ada DESCRIBE_CONFIGS TOPIC orders, KAFKA_RULES",
+        "allow ada ALL TRANSACTION t, KAFKA_RULES",
+        "allow ada READ GROUP a/b, KAFKA_RULES"
+    })
+    @DisplayName("need feature level 2 for a rule that an older node would not understand")
+    void featureOfRules(String rule, Feature feature) {
+        assertEquals(feature, new AccessChange.Once("key", add(rule)).feature());
     }
 
     @Test

@@ -32,7 +32,7 @@ class CredentialsTest {
     @DisplayName("have the keys of SCRAM-SHA-256, and match only their password")
     void scram(String password, String storedKey, String serverKey) {
         Base64.Decoder base64 = Base64.getDecoder();
-        Scram record = Scram.derive(password, base64.decode("W22ZaJ0SNY7soEsUEjb6gQ=="), 4_096);
+        Scram record = Scram.derive(Scram.Hash.SHA_256, password, base64.decode("W22ZaJ0SNY7soEsUEjb6gQ=="), 4_096);
 
         assertArrayEquals(base64.decode(storedKey), record.storedKey().toByteArray());
         assertArrayEquals(base64.decode(serverKey), record.serverKey().toByteArray());

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.Token;
 import io.quorate.node.protocol.rpc.access.LoginHeaders;
@@ -118,7 +119,7 @@ class AuthenticatorTest {
         String network = "2001:db8:0:1:0:0:0:";
         login("ann", PASSWORD, from(network + "a"));
 
-        for (int user = 0; user < Passwords.GUESSES_PER_ADDRESS / Passwords.GUESSES_PER_USER; user++) {
+        for (int user = 0; user < Guesses.PER_ADDRESS / Guesses.PER_USER; user++) {
             createUser("user" + user);
             mistype("user" + user, network + user);
         }
@@ -246,14 +247,14 @@ class AuthenticatorTest {
         security.apply(new AccessChange.SetPassword(name, scram("a second one"), true));
     }
 
-    private Scram scram(String password) {
+    private Password scram(String password) {
         byte[] salt = new byte[Scram.SALT_BYTES];
         random.nextBytes(salt);
-        return Scram.derive(password, salt, 1);
+        return Password.of(Scram.derive(Scram.Hash.SHA_256, password, salt, 1));
     }
 
     private void mistype(String user, String address) {
-        for (int guess = 0; guess < Passwords.GUESSES_PER_USER; guess++) {
+        for (int guess = 0; guess < Guesses.PER_USER; guess++) {
             assertEquals(WRONG, login(user, "wrong " + guess, from(address)));
         }
     }

@@ -7,8 +7,11 @@ import io.quorate.node.cluster.metadata.MetadataCodec;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.AuditEvent;
 import io.quorate.node.cluster.security.FirstAdministrator;
+import io.quorate.node.cluster.security.Password;
+import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.UnreadableLogException;
@@ -18,7 +21,10 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has the metadata leader create the first administrator, whose file may be on any node. Event loop only. */
+/**
+ * Has the metadata leader create the first administrator, whose file may be on any node, and then the cluster's secret.
+ * Event loop only.
+ */
 final class Founding {
     private static final Logger LOG = LoggerFactory.getLogger(Founding.class);
     private static final long FIRST_GROUP_ID = 1;
@@ -26,6 +32,7 @@ final class Founding {
     private final Questions questions;
     private final MetadataService metadata;
     private final Optional<FirstAdministrator> administrator;
+    private final Optional<Payload> secret;
     private final boolean founder;
     private final Consumer<AuditEvent> audit;
     private boolean proposing;
@@ -34,12 +41,13 @@ final class Founding {
     Founding(
             Questions questions,
             MetadataService metadata,
-            Optional<FirstAdministrator> administrator,
+            SecuritySetup setup,
             boolean founder,
             Consumer<AuditEvent> audit) {
         this.questions = questions;
         this.metadata = metadata;
-        this.administrator = administrator;
+        this.administrator = setup.firstAdministrator();
+        this.secret = setup.secret();
         this.founder = founder;
         this.audit = audit;
     }
@@ -62,13 +70,31 @@ final class Founding {
     void work() {
         if (isDue() && metadata.registry().features().isOn(Feature.SECURITY)) {
             FirstAdministrator first = administrator.orElseThrow();
-            AccessChange.Bootstrap bootstrap = new AccessChange.Bootstrap(first.user(), first.password(), closes());
+            Password password = hasScram() ? first.password() : first.password().forLevelOne();
+            AccessChange.Bootstrap bootstrap = new AccessChange.Bootstrap(first.user(), password, closes());
             Payload command = MetadataCodec.encode(new MetadataCodec.Command(0, new Change.Access(bootstrap)));
             questions.askLeader(
                     GroupName.METADATA,
                     new SecurityQuestion(SecurityQuestion.FIRST_ADMINISTRATOR, command),
                     unanswered -> {});
         }
+        secret.filter(own -> isSecretDue()).ifPresent(own -> {
+            proposing = true;
+            metadata.changeAccess(new AccessChange.SetSecret(own), outcome -> proposing = false);
+        });
+    }
+
+    private boolean isSecretDue() {
+        AccessState state = metadata.registry().access();
+        return !proposing
+                && state.secret().isEmpty()
+                && state.hasHadUser()
+                && hasScram()
+                && metadata.replica().isReadyLeader();
+    }
+
+    private boolean hasScram() {
+        return metadata.registry().features().isOn(Feature.SCRAM_LOGINS);
     }
 
     void onAsked(Payload command) {

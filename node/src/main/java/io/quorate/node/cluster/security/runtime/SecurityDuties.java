@@ -55,8 +55,7 @@ public final class SecurityDuties {
         this.audit = audit;
         this.onChange = onChange;
         lease = new AccessLease(node.loop(), metadata.replica(), this::workSoon);
-        founding = new Founding(
-                questions, metadata, setup.firstAdministrator(), history == AccessHistory.FOUNDING, this::audit);
+        founding = new Founding(questions, metadata, setup, history == AccessHistory.FOUNDING, this::audit);
         leased = state().isInUse();
         atStart = certaintyAtStart(setup, leased ? AccessHistory.USERS : history);
         toldCertainty = atStart;

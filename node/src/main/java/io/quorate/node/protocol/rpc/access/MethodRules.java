@@ -163,6 +163,8 @@ final class MethodRules {
                 rule(SecurityServiceGrpc.getAlterUserMethod(), request -> Actions.alterUser(request.getUser())),
                 rule(SecurityServiceGrpc.getDeleteUserMethod(), request -> Actions.deleteUser(request.getUser())),
                 rule(SecurityServiceGrpc.getSetPasswordMethod(), request -> Actions.setPassword(request.getUser())),
+                rule(SecurityServiceGrpc.getSetScramRecordMethod(), request -> Actions.alterUser(request.getUser())
+                        .named("SetScramRecord")),
                 rule(SecurityServiceGrpc.getCreateTokenMethod(), request -> Actions.createToken(request.getUser())),
                 rule(SecurityServiceGrpc.getListTokensMethod(), request -> Actions.listTokens(request.getUser())),
                 rule(SecurityServiceGrpc.getCheckAccessMethod(), request -> Actions.checkAccess(request.getUser())),

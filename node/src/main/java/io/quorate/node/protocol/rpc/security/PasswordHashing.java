@@ -4,8 +4,9 @@ package io.quorate.node.protocol.rpc.security;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
-import io.quorate.node.cluster.security.Scram;
+import io.quorate.node.cluster.security.Password;
 import io.quorate.node.protocol.rpc.CallGate;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -32,8 +33,12 @@ final class PasswordHashing {
         this.random = random;
     }
 
-    /** Answers on the event loop. */
-    void hash(String password, Consumer<Result<Scram>> answer) {
+    /**
+     * Answers on the event loop.
+     *
+     * @param kept the password that stays valid beside the new one
+     */
+    void hash(String password, Optional<Password> kept, Consumer<Result<Password>> answer) {
         if (waiting >= MAX_WAITING) {
             answer.accept(new Result.Refused<>(Refusal.of(
                             Reason.OVERLOADED,
@@ -44,7 +49,7 @@ final class PasswordHashing {
         waiting++;
         try {
             worker.execute(() -> {
-                Result<Scram> result = derive(password);
+                Result<Password> result = derive(password, kept);
                 loop.execute(() -> {
                     waiting--;
                     answer.accept(result);
@@ -56,9 +61,9 @@ final class PasswordHashing {
         }
     }
 
-    private Result<Scram> derive(String password) {
+    private Result<Password> derive(String password, Optional<Password> kept) {
         try {
-            return new Result.Ok<>(Scram.derive(password, random));
+            return new Result.Ok<>(Password.derive(password, kept, random));
         } catch (RuntimeException bug) {
             LOG.error("a password could not be hashed", bug);
             return new Result.Refused<>(Refusal.internalError());

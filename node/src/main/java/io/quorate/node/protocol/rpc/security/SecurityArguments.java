@@ -3,17 +3,18 @@ package io.quorate.node.protocol.rpc.security;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.SecurityMode;
-import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessLimits;
 import io.quorate.node.cluster.security.AccessMessages;
 import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Quota;
 import io.quorate.node.cluster.security.Resource;
 import io.quorate.node.cluster.security.Rule;
 import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.Token;
 import io.quorate.node.cluster.security.User;
+import io.quorate.node.door.access.RuleChecks;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.node.text.TimeSpan;
 import io.quorate.v1.Acl;
@@ -21,6 +22,7 @@ import io.quorate.v1.AclOperation;
 import io.quorate.v1.AlterUserRequest;
 import io.quorate.v1.CreateTokenRequest;
 import io.quorate.v1.ResourceKind;
+import io.quorate.v1.SetScramRecordRequest;
 import io.quorate.v1.SetSecurityModeRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +31,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * Checks the fields of requests, so that the registry stores only well-formed values of bounded size. A refusal does not
@@ -41,7 +42,6 @@ final class SecurityArguments {
     private static final Duration DEFAULT_TOKEN_LIFETIME = Duration.ofDays(30);
 
     private static final Pattern SAN = Pattern.compile("(?i)(uri|dns|email):[!-~&&[^*]]+");
-    private static final Pattern PREFIX = Pattern.compile("[A-Za-z0-9._-]{0," + TopicName.MAX_LENGTH + "}");
 
     private SecurityArguments() {}
 
@@ -56,19 +56,32 @@ final class SecurityArguments {
     }
 
     static String principal(String name) throws InvalidRequestException {
-        require(
-                name.equals(User.EVERY) || User.isName(name),
-                "principal",
-                "a principal is \"*\" or a user; " + User.NAME_RULE);
+        refuseIf(RuleChecks.principal(name));
         return name;
     }
 
     static String password(String password) throws InvalidRequestException {
-        Optional<String> flaw = Scram.flawOf(password);
+        Optional<String> flaw = Password.flawOf(password);
         if (flaw.isPresent()) {
             throw new InvalidRequestException("password", flaw.get());
         }
         return password;
+    }
+
+    static AccessChange scramRecord(SetScramRecordRequest request) throws InvalidRequestException {
+        String user = user(request.getUser());
+        Scram.Hash hash = Scram.Hash.of(request.getMechanism())
+                .orElseThrow(() ->
+                        new InvalidRequestException("mechanism", "the mechanism is SCRAM-SHA-256 or SCRAM-SHA-512"));
+        if (request.getRemove()) {
+            return new AccessChange.SetScram(user, hash, Optional.empty());
+        }
+        byte[] salt = request.getSalt().toByteArray();
+        byte[] salted = request.getSaltedPassword().toByteArray();
+        int iterations = request.getIterations();
+        refuseIf(Scram.whyNotSalted(hash, salted, salt, iterations));
+        return new AccessChange.SetScram(
+                user, hash, Optional.of(Password.imported(Scram.ofSalted(hash, salted, salt, iterations))));
     }
 
     static List<String> sans(String field, List<String> sans) throws InvalidRequestException {
@@ -155,46 +168,39 @@ final class SecurityArguments {
         List<Rule> rules = new ArrayList<>();
         for (Acl acl : acls) {
             Resource resource = resource(acl.getResourceKind(), acl.getName(), acl.getPrefix());
-            rules.add(new Rule(
-                    principal(acl.getPrincipal()),
+            Rule rule = new Rule(
+                    acl.getPrincipal(),
                     operation(acl.getOperation(), resource.kind()),
                     resource,
                     acl.getPrefix(),
-                    acl.getDeny()));
+                    acl.getDeny());
+            refuseIf(RuleChecks.rule(rule));
+            rules.add(rule);
         }
         return rules;
     }
 
-    /** Refuses a rule that could never apply: its author would believe that it protects something. */
     static Operation operation(AclOperation asked, Resource.Kind kind) throws InvalidRequestException {
-        String choice = "the operations on a " + kind.label() + " are "
-                + kind.operations().stream().map(Operation::label).collect(Collectors.joining(", "));
-        Operation operation = constant("operation", choice, () -> AccessMessages.fromProto(asked));
-        require(kind.operations().contains(operation), "operation", choice + "; not " + operation.label());
+        Operation operation =
+                constant("operation", RuleChecks.operationsOn(kind), () -> AccessMessages.fromProto(asked));
+        refuseIf(RuleChecks.operation(operation, kind));
         return operation;
     }
 
     static Resource resource(ResourceKind asked, String name, boolean prefix) throws InvalidRequestException {
         Resource.Kind kind = constant(
                 "resource_kind",
-                "a resource is a topic, a group or the cluster",
+                "a resource is a topic, a group, a transaction or the cluster",
                 () -> AccessMessages.fromProto(asked));
-        require(!name.contains("*"), "name", "a name has no wildcards; use a prefix without \"*\", which may be empty");
-        if (kind == Resource.Kind.CLUSTER) {
-            require(name.isEmpty() && !prefix, "name", "the cluster has neither a name nor a prefix here");
-        } else if (prefix) {
-            require(
-                    PREFIX.matcher(name).matches(),
-                    "name",
-                    "a prefix is 0 to " + TopicName.MAX_LENGTH
-                            + " characters of [A-Za-z0-9._-]; an internal topic needs its exact name");
-        } else if (kind == Resource.Kind.GROUP || !TopicName.isInternal(name)) {
-            Optional<Refusal> flaw = TopicName.checkLike("name", kind.label() + " name", TopicName.MAX_LENGTH, name);
-            if (flaw.isPresent()) {
-                throw new InvalidRequestException(flaw.get());
-            }
+        Resource resource = new Resource(kind, name);
+        refuseIf(RuleChecks.resource(resource, prefix));
+        return resource;
+    }
+
+    private static void refuseIf(Optional<Refusal> flaw) throws InvalidRequestException {
+        if (flaw.isPresent()) {
+            throw new InvalidRequestException(flaw.get());
         }
-        return new Resource(kind, name);
     }
 
     static AccessChange.SetQuota quota(io.quorate.v1.Quota quota) throws InvalidRequestException {

@@ -13,9 +13,9 @@ import io.quorate.node.cluster.security.AccessMessages;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.Decision;
 import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Quota;
 import io.quorate.node.cluster.security.Resource;
-import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.Token;
 import io.quorate.node.cluster.security.User;
@@ -57,6 +57,8 @@ import io.quorate.v1.SetPasswordRequest;
 import io.quorate.v1.SetPasswordResponse;
 import io.quorate.v1.SetQuotaRequest;
 import io.quorate.v1.SetQuotaResponse;
+import io.quorate.v1.SetScramRecordRequest;
+import io.quorate.v1.SetScramRecordResponse;
 import io.quorate.v1.SetSecurityModeRequest;
 import io.quorate.v1.SetSecurityModeResponse;
 import io.quorate.v1.WhoAmIRequest;
@@ -146,7 +148,7 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
             List<String> sans = SecurityArguments.sans("sans", request.getSansList());
             UnaryOperator<AccessChange> once = once(request, request.getRequestId());
             Security node = security();
-            Consumer<Optional<Scram>> create = password -> changeUser(
+            Consumer<Optional<Password>> create = password -> changeUser(
                     node,
                     client,
                     name,
@@ -155,7 +157,11 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
                             .setUser(toProto(user))
                             .build());
             if (request.hasPassword()) {
-                hashed(client, request.getPassword(), password -> create.accept(Optional.of(password)));
+                hashed(
+                        client,
+                        request.getPassword(),
+                        Optional.empty(),
+                        password -> create.accept(Optional.of(password)));
             } else {
                 create.accept(Optional.empty());
             }
@@ -183,12 +189,29 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
             String name = SecurityArguments.userOr(caller(), request.getUser());
             UnaryOperator<AccessChange> once = once(request, request.getRequestId());
             Security node = security();
-            hashed(client, request.getPassword(), password -> {
+            Optional<Password> kept = node.state()
+                    .user(name)
+                    .filter(user -> request.getKeepPrevious())
+                    .flatMap(user -> user.passwords().stream().findFirst());
+            hashed(client, request.getPassword(), kept, password -> {
                 AccessChange set = new AccessChange.SetPassword(name, password, request.getKeepPrevious());
                 changeUser(node, client, name, once.apply(set), user -> SetPasswordResponse.newBuilder()
                         .setUser(toProto(user))
                         .build());
             });
+        });
+    }
+
+    @Override
+    public void setScramRecord(SetScramRecordRequest request, StreamObserver<SetScramRecordResponse> client) {
+        checked(client, () -> {
+            AccessChange set = SecurityArguments.scramRecord(request);
+            change(
+                    client,
+                    once(request, request.getRequestId()).apply(set),
+                    users -> SetScramRecordResponse.newBuilder()
+                            .setChanged(users > 0)
+                            .build());
         });
     }
 
@@ -377,11 +400,13 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
         node.whenCurrent(() -> Answers.send(client, response.apply(node.state())));
     }
 
-    private void hashed(StreamObserver<?> client, String password, Consumer<Scram> then)
+    private void hashed(StreamObserver<?> client, String password, Optional<Password> kept, Consumer<Password> then)
             throws InvalidRequestException {
-        hashing.hash(
-                SecurityArguments.password(password),
-                result -> result.ifOkOrElse(then, refusal -> client.onError(ErrorMapping.toStatus(refusal))));
+        // At feature level 1 the salt identifies a password, so two cannot share one.
+        boolean scram = security().has(Feature.SCRAM_LOGINS);
+        hashing.hash(SecurityArguments.password(password), kept.filter(any -> scram), result -> result.map(
+                        all -> scram ? all : all.forLevelOne())
+                .ifOkOrElse(then, refusal -> client.onError(ErrorMapping.toStatus(refusal))));
     }
 
     private <P> void change(StreamObserver<P> client, AccessChange change, Function<Integer, P> response) {

@@ -19,9 +19,9 @@ import io.quorate.node.cluster.security.AccessChanges;
 import io.quorate.node.cluster.security.AuditEvent;
 import io.quorate.node.cluster.security.AuditEvent.Outcome;
 import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Resource;
 import io.quorate.node.cluster.security.Rule;
-import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.door.login.ClientCertificate;
 import io.quorate.node.door.login.Origin;
 import io.quorate.node.protocol.rpc.ErrorMapping;
@@ -60,7 +60,7 @@ class GuardedStreamsTest {
 
     @BeforeEach
     void closeCluster() {
-        security.apply(new AccessChange.Bootstrap("admin", Scram.DECOY, true));
+        security.apply(new AccessChange.Bootstrap("admin", Password.DECOY, true));
         security.apply(new AccessChange.CreateUser("ann", false, Optional.empty(), List.of()));
         security.apply(new AccessChange.AddRules(rules("a", "b")));
     }
