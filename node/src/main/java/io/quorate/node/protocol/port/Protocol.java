@@ -5,6 +5,7 @@ import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.door.Door;
 import io.quorate.node.door.login.Origin;
+import io.quorate.node.protocol.rpc.forward.LeaderCalls;
 import io.quorate.node.seam.EventLoop;
 
 /**
@@ -16,8 +17,9 @@ public interface Protocol {
      * The parts of a server that a protocol may use.
      *
      * @param settings with the addresses that were bound
+     * @param leader carries out a change at the node that leads
      */
-    record Host(Door door, EventLoop loop, NodeSettings settings) {}
+    record Host(Door door, EventLoop loop, NodeSettings settings, LeaderCalls leader) {}
 
     /** The connections of the protocol on one node. */
     interface Connections {
