@@ -40,6 +40,11 @@ record RegistryTopology(MetadataService metadata, Peers peers, ClusterDescriptio
     }
 
     @Override
+    public TopicSettings settingsOf(String topic) {
+        return metadata.registry().topic(topic).map(TopicState::settings).orElse(TopicSettings.DEFAULT);
+    }
+
+    @Override
     public Optional<TopicPartition> partitionOf(long groupId) {
         return metadata.registry()
                 .nameOf(groupId)

@@ -16,6 +16,7 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -148,6 +149,15 @@ final class RequestRouter implements NodeApi {
                 answer,
                 replica -> replica.run(
                         asked -> asked.findOffset(appendTimeMillis, consistency, offset -> tell(answer, offset))));
+    }
+
+    @Override
+    public void findRecord(
+            TopicPartition partition, RecordSearch search, Consumer<Result<Optional<RecordSearch.Match>>> answer) {
+        ask(
+                requests.answered(findReplica(partition)),
+                answer,
+                replica -> replica.run(asked -> asked.findRecord(search, match -> tell(answer, match))));
     }
 
     @Override

@@ -43,6 +43,15 @@ public interface NodeApi {
             ReadConsistency consistency,
             Consumer<Result<FoundOffset>> answer);
 
+    /**
+     * Finds a record by its timestamp, among all that were acknowledged before this call. Only the leader answers. Its
+     * first search reads the log up to the match.
+     */
+    default void findRecord(
+            TopicPartition partition, RecordSearch search, Consumer<Result<Optional<RecordSearch.Match>>> answer) {
+        answer.accept(new Result.Refused<>(Refusal.of(Refusal.Reason.NO_LEADER, "this node serves no partitions")));
+    }
+
     /** Permanently deletes all records below {@code offset}, and answers with the new marks. */
     void trim(TopicPartition partition, long offset, Consumer<Result<Marks>> answer);
 

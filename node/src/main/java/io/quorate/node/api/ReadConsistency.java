@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.api;
 
-/** Says which replicas may answer a read, and how recent the answer is. The names match quorate.v1.Consistency. */
+/** Says which replicas may answer a read, and how recent the answer is. The first three are quorate.v1.Consistency. */
 public enum ReadConsistency {
     /** Only the leader answers. The answer covers every record that was acknowledged before the request. */
     LEADER,
@@ -10,15 +10,21 @@ public enum ReadConsistency {
     LINEARIZABLE_ANY_REPLICA,
 
     /** Any replica answers from its own state, which may be stale. */
-    LOCAL;
+    LOCAL,
+
+    /**
+     * Only the leader answers, without asking a majority whether it still leads. So an idle group stays idle. A deposed
+     * leader may lack the newest records until it steps down, which ends the read.
+     */
+    UNCONFIRMED_LEADER;
 
     /** Whether only the leader may answer. */
     public boolean needsLeader() {
-        return this == LEADER;
+        return this == LEADER || this == UNCONFIRMED_LEADER;
     }
 
     /** Whether the answer covers everything that was acknowledged before the request. */
     public boolean isLinearizable() {
-        return this != LOCAL;
+        return this == LEADER || this == LINEARIZABLE_ANY_REPLICA;
     }
 }

@@ -30,6 +30,9 @@ public interface Topology {
     /** Returns the group id of a partition; 0 if there is no such partition. */
     long groupIdOf(String topic, int partition);
 
+    /** Returns the settings of a topic; the defaults if there is no such topic. */
+    TopicSettings settingsOf(String topic);
+
     /** Returns the partition that has this group id. */
     Optional<TopicPartition> partitionOf(long groupId);
 

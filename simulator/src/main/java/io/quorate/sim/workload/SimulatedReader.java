@@ -45,8 +45,9 @@ final class SimulatedReader {
     }
 
     static ReadConsistency drawConsistency(Prng prng) {
-        ReadConsistency[] all = ReadConsistency.values();
-        return all[prng.nextInt(all.length)];
+        List<ReadConsistency> offered =
+                List.of(ReadConsistency.LEADER, ReadConsistency.LINEARIZABLE_ANY_REPLICA, ReadConsistency.LOCAL);
+        return offered.get(prng.nextInt(offered.size()));
     }
 
     void start() {

@@ -94,6 +94,11 @@ final class MeteredUser implements Tenant {
         return new MeteredRead(reads, resume);
     }
 
+    @Override
+    public long readPauseMillis() {
+        return reads.pauseMillis();
+    }
+
     /** The bucket for which a session must wait before its next message. */
     Optional<TokenBucket> pausingSessions() {
         TokenBucket bucket = writes.pausesStreams() ? writes : requests;

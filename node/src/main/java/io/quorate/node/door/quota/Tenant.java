@@ -33,6 +33,11 @@ public interface Tenant {
         return new ReadMeter() {};
     }
 
+    /** The time until the quota lets reads go on; 0 if it does now. */
+    default long readPauseMillis() {
+        return 0;
+    }
+
     /** Keeps one read within the quota. */
     interface ReadMeter {
         /** Whether the read may fetch about this many bytes now. After false it is paused. */

@@ -16,6 +16,7 @@ import io.quorate.node.door.quota.Tenant;
 import io.quorate.raft.log.LogEntry;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,9 @@ public final class PartitionRead {
 
         /** Whether the client takes records now. After false, the outlet calls {@link PartitionRead#resume}. */
         boolean isReady();
+
+        /** The read has records for a ready client, and must wait for its quota or for memory. */
+        default void onDelayed() {}
 
         /** The bytes of records that the client still wants. */
         default long creditBytes() {
@@ -135,6 +139,11 @@ public final class PartitionRead {
     /** Empty unless the read is under way on a replica that keeps up. */
     public Optional<Marks> currentMarks() {
         return ended || session == null ? Optional.empty() : session.marks();
+    }
+
+    /** Passes on the present marks at once, even if this replica may lag; nothing if it cannot be read. */
+    public void withMarks(Consumer<Marks> then) {
+        currentMarks().ifPresentOrElse(then, () -> streams.withLocalMarks(partition, then));
     }
 
     /** Sends the marks, unless the client has had a response already. */
@@ -239,8 +248,12 @@ public final class PartitionRead {
                 unread.cancelReservation();
                 return true;
             }
-            return meter.mayFetch(sizeBytes)
+            boolean hasRoom = meter.mayFetch(sizeBytes)
                     && unread.reserve(UnreadBudget.footprint(sizeBytes), PartitionRead.this::resume);
+            if (!hasRoom) {
+                outlet.onDelayed();
+            }
+            return hasRoom;
         }
 
         @Override

@@ -312,6 +312,11 @@ public final class UnreadBudget {
             return false;
         }
 
+        /** Whether the call waits for its turn. */
+        public boolean isWaiting() {
+            return ticket != 0;
+        }
+
         private void takeTurn() {
             leaveQueue();
             hasTurn = true;

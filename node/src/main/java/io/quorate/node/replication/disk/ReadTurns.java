@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.disk;
 
-import io.quorate.node.api.ReadSession;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
@@ -17,7 +16,7 @@ public final class ReadTurns {
     private static final int MAX_BYTES = 64 << 20;
 
     private final int atOnce;
-    private final Set<ReadSession> waiting = new LinkedHashSet<>();
+    private final Set<Runnable> waiting = new LinkedHashSet<>();
     private int underWay;
 
     /** @param maxBatchBytes largest record batch of the cluster */
@@ -25,8 +24,8 @@ public final class ReadTurns {
         this.atOnce = Math.max(2, Math.min(MAX_BYTES / maxBatchBytes, MAX_AT_ONCE));
     }
 
-    /** Whether the reader may read now. If not, it is resumed when it may. */
-    public boolean begin(ReadSession reader) {
+    /** Whether the reader may read now. If not, {@code reader} runs when it may. */
+    public boolean begin(Runnable reader) {
         if (underWay == atOnce) {
             waiting.add(reader);
             return false;
@@ -40,13 +39,13 @@ public final class ReadTurns {
     public void end() {
         underWay--;
         while (underWay < atOnce && !waiting.isEmpty()) {
-            ReadSession next = waiting.iterator().next();
+            Runnable next = waiting.iterator().next();
             waiting.remove(next);
-            next.resume();
+            next.run();
         }
     }
 
-    public void forget(ReadSession reader) {
+    public void forget(Runnable reader) {
         waiting.remove(reader);
     }
 }

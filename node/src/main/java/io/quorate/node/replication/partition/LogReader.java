@@ -66,6 +66,7 @@ final class LogReader implements ReadSession {
     private final RaftCore core;
     private final ReadSpec spec;
     private final ReadSink sink;
+    private final Runnable resume = this::resume;
     private State state = State.NEW;
     private long startOffset;
     /** The offset at which the read ends, exclusive. */
@@ -179,8 +180,8 @@ final class LogReader implements ReadSession {
         } else if (nextIndex > applied) {
             await();
         } else if (nextIndex >= core.tailStart()) {
-            handOverIfThereIsRoom(fromMemory(applied));
-        } else if (hasRoomFor(Math.max(expectedBytes, chunkBytes())) && readTurns.begin(this)) {
+            handOverIfThereIsRoom(fromMemory(core, nextIndex, applied, chunkBytes()));
+        } else if (hasRoomFor(Math.max(expectedBytes, chunkBytes())) && readTurns.begin(resume)) {
             long from = nextIndex;
             long to = Math.min(applied, core.tailStart() - 1);
             int chunkBytes = chunkBytes();
@@ -209,7 +210,7 @@ final class LogReader implements ReadSession {
     public void cancel() {
         state = State.ENDED;
         reads.forget(this);
-        readTurns.forget(this);
+        readTurns.forget(resume);
     }
 
     void refuse(Refusal refusal) {
@@ -255,11 +256,11 @@ final class LogReader implements ReadSession {
         return low;
     }
 
-    private List<LogEntry> fromMemory(long applied) {
+    /** Returns a chunk of the entries that the core has in memory. Both indexes are inclusive. */
+    static List<LogEntry> fromMemory(RaftCore core, long from, long to, int chunkBytes) {
         List<LogEntry> entries = new ArrayList<>();
-        int chunkBytes = chunkBytes();
         long bytes = 0;
-        for (long index = nextIndex; index <= applied; index++) {
+        for (long index = from; index <= to; index++) {
             LogEntry entry = core.tailEntry(index);
             bytes += entry.sizeBytes();
             if (!entries.isEmpty() && bytes > chunkBytes) {
@@ -300,7 +301,7 @@ final class LogReader implements ReadSession {
             toldHighWatermark = marks.highWatermark();
             tell(() -> sink.onEntries(batches, marks));
         }
-        loop.execute(this::resume);
+        loop.execute(resume);
     }
 
     /**

@@ -7,6 +7,7 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.disk.DiskWatch;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts the reads of a partition once this replica can serve their consistency. It then wakes each {@link LogReader}
@@ -41,6 +43,9 @@ final class PartitionReads {
     private final Set<LogReader> readers = new LinkedHashSet<>();
 
     private List<LogReader> waitingReaders = new ArrayList<>();
+
+    /** Null until the first search. A repair may change the records, so it is dropped with the readers then. */
+    private @Nullable RecordLookup records;
 
     PartitionReads(
             GuardedLoop loop,
@@ -72,6 +77,18 @@ final class PartitionReads {
         begin(
                 consistency,
                 () -> lookup.find(appendTimeMillis, answer),
+                refusal -> answer.accept(new Result.Refused<>(refusal)));
+    }
+
+    void findRecord(RecordSearch search, Consumer<Result<Optional<RecordSearch.Match>>> answer) {
+        begin(
+                ReadConsistency.LEADER,
+                () -> {
+                    if (records == null) {
+                        records = new RecordLookup(readExecutor, readTurns, partition);
+                    }
+                    records.find(search, answer);
+                },
                 refusal -> answer.accept(new Result.Refused<>(refusal)));
     }
 
@@ -185,6 +202,8 @@ final class PartitionReads {
 
     void refuseAll(Refusal refusal) {
         List.copyOf(readers).forEach(reader -> reader.refuse(refusal));
+        refuseSearches(refusal);
+        records = null;
     }
 
     /** Refuses the reads that only the leader may serve. */
@@ -193,6 +212,13 @@ final class PartitionReads {
             if (reader.needsLeader()) {
                 reader.refuse(refusal);
             }
+        }
+        refuseSearches(refusal);
+    }
+
+    private void refuseSearches(Refusal refusal) {
+        if (records != null) {
+            records.refuseAll(refusal);
         }
     }
 }

@@ -10,6 +10,7 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
@@ -278,6 +279,10 @@ public final class PartitionReplica implements ReplicaListener {
 
     public void findOffset(long appendTimeMillis, ReadConsistency consistency, Consumer<Result<FoundOffset>> answer) {
         reads.findOffset(appendTimeMillis, consistency, answer);
+    }
+
+    public void findRecord(RecordSearch search, Consumer<Result<Optional<RecordSearch.Match>>> answer) {
+        reads.findRecord(search, answer);
     }
 
     /** See {@link PartitionReads#read}. */

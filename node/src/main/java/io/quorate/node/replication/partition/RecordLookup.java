@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.partition;
+
+import io.quorate.logstore.LogStore;
+import io.quorate.logstore.StorageException;
+import io.quorate.node.api.RecordSearch;
+import io.quorate.node.api.RecordSearch.Match;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.replication.disk.ReadTurns;
+import io.quorate.node.replication.partition.TimestampIndex.Span;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.raft.RaftCore;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.wire.CodecUnavailableException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Finds records of a partition by their timestamps. The files have no index of these, so the
+ * first search reads the log up to its match, and notes what it has seen in a {@link TimestampIndex}.
+ *
+ * <p>The searches take turns, one chunk at a time, so they share that work. Event loop only; the read thread scans.
+ */
+final class RecordLookup {
+    private static final int MAX_SEARCHES = 1_024;
+    private static final long RETRY_MILLIS = 1_000;
+
+    private final Executor readExecutor;
+    private final ReadTurns readTurns;
+    private final PartitionReplica partition;
+    private final Replica replica;
+    private final Runnable step = this::step;
+    private final TimestampIndex index = new TimestampIndex();
+
+    /** The first one is next, or is being scanned for. */
+    private final Deque<Search> searches = new ArrayDeque<>();
+
+    private boolean scanning;
+
+    private static final class Search {
+        final RecordSearch asked;
+        final Consumer<Result<Optional<Match>>> answer;
+        long lowWatermark;
+        long nextIndex;
+        long lastIndex;
+
+        /** Records with a lower timestamp cannot be the answer. */
+        long wantedMillis;
+
+        Optional<Match> best = Optional.empty();
+
+        Search(RecordSearch asked, Consumer<Result<Optional<Match>>> answer) {
+            this.asked = asked;
+            this.answer = answer;
+        }
+    }
+
+    RecordLookup(Executor readExecutor, ReadTurns readTurns, PartitionReplica partition) {
+        this.readExecutor = readExecutor;
+        this.readTurns = readTurns;
+        this.partition = partition;
+        this.replica = partition.replica();
+    }
+
+    /** Searches the entries that are applied now. */
+    void find(RecordSearch asked, Consumer<Result<Optional<Match>>> answer) {
+        if (searches.size() == MAX_SEARCHES) {
+            String full = partition.name().label() + " has " + MAX_SEARCHES
+                    + " searches by time under way, which is its limit; ask again later";
+            answer.accept(
+                    new Result.Refused<>(Refusal.of(Reason.OVERLOADED, full).retryAfter(RETRY_MILLIS)));
+            return;
+        }
+        Search search = new Search(asked, answer);
+        begin(search);
+        searches.add(search);
+        step();
+    }
+
+    /** Refuses the searches under way. The index stays valid. */
+    void refuseAll(Refusal refusal) {
+        readTurns.forget(step);
+        List<Search> refused = List.copyOf(searches);
+        searches.clear();
+        refused.forEach(search -> search.answer.accept(new Result.Refused<>(refusal)));
+    }
+
+    private void begin(Search search) {
+        search.lowWatermark = partition.lowWatermark();
+        search.nextIndex = Math.max(1, partition.keepFromIndex());
+        search.lastIndex = replica.appliedIndex();
+        search.best = Optional.empty();
+        index.trim(search.nextIndex, search.lowWatermark);
+        long known = index.maxKeptMillis(search.lowWatermark, search.asked.byAppendTime());
+        search.wantedMillis = Math.max(0, search.asked.sinceMillis().orElse(known));
+    }
+
+    private void step() {
+        while (!scanning && !searches.isEmpty()) {
+            Search search = searches.getFirst();
+            if (search.lowWatermark != partition.lowWatermark() || search.nextIndex < partition.keepFromIndex()) {
+                // A trim may have taken the best record so far.
+                begin(search);
+            }
+            search.nextIndex = index.skip(search.nextIndex, search.wantedMillis, search.asked.byAppendTime());
+            if (search.nextIndex > search.lastIndex
+                    || (search.best.isPresent() && search.asked.sinceMillis().isPresent())) {
+                searches.removeFirst().answer.accept(new Result.Ok<>(search.best));
+            } else if (replica.isBeingReplaced()) {
+                refuseAll(PartitionRefusals.catchingUp(partition.name()));
+            } else if (readTurns.begin(step)) {
+                scan(search);
+            } else {
+                return;
+            }
+        }
+    }
+
+    private void scan(Search search) {
+        scanning = true;
+        long from = search.nextIndex;
+        Function<LogStore, List<LogEntry>> chunk = chunk(from, search.lastIndex);
+        TimestampScan scan = new TimestampScan(search.asked, search.wantedMillis, search.lowWatermark);
+        replica.access()
+                .offload(
+                        readExecutor,
+                        log -> scanUnlessCodecIsMissing(scan, chunk.apply(log)),
+                        scanned -> {
+                            endTurn();
+                            scanned.ifOkOrElse(span -> onScanned(search, span, scan.match()), this::refuseAll);
+                            step();
+                        },
+                        this::onFailed);
+    }
+
+    private Function<LogStore, List<LogEntry>> chunk(long from, long last) {
+        RaftCore core = replica.core();
+        if (from >= core.tailStart()) {
+            List<LogEntry> recent = LogReader.fromMemory(core, from, last, LogReader.CHUNK_BYTES);
+            return log -> recent;
+        }
+        long to = Math.min(last, core.tailStart() - 1);
+        return log -> log.read(from, to, LogReader.CHUNK_BYTES);
+    }
+
+    /** Runs on the read thread, where an exception would fail the replica. */
+    private static Result<Span> scanUnlessCodecIsMissing(TimestampScan scan, List<LogEntry> entries) {
+        try {
+            return new Result.Ok<>(scan.scan(entries));
+        } catch (CodecUnavailableException missing) {
+            return new Result.Refused<>(Refusal.of(
+                    Reason.REPLICA_FAILED,
+                    "this node cannot decompress a batch to search it: " + missing.getMessage()));
+        }
+    }
+
+    private void onScanned(Search search, Span span, Optional<Match> match) {
+        index.add(search.nextIndex, span);
+        search.nextIndex = span.nextIndex();
+        match.ifPresent(found -> {
+            search.best = match;
+            search.wantedMillis = found.timestampMillis() + 1;
+            if (found.timestampMillis() == Long.MAX_VALUE) {
+                search.lastIndex = 0;
+            }
+        });
+        if (searches.remove(search)) {
+            searches.addLast(search);
+        }
+    }
+
+    private void onFailed(StorageException fault) {
+        endTurn();
+        refuseAll(PartitionRefusals.ofReadFault(partition.name(), fault));
+        replica.health().onReadFailed(fault);
+    }
+
+    private void endTurn() {
+        readTurns.end();
+        scanning = false;
+    }
+}
