@@ -2,9 +2,9 @@
 package io.quorate.kafka;
 
 import io.quorate.kafka.admin.AdminApis;
+import io.quorate.kafka.fetch.FetchApis;
 import io.quorate.kafka.groups.ClassicGroupApis;
 import io.quorate.kafka.groups.ConsumerApis;
-import io.quorate.kafka.records.FetchApis;
 import io.quorate.kafka.records.ProduceApis;
 import io.quorate.kafka.security.SecurityApis;
 import io.quorate.kafka.topics.TopicApis;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /**
- * How do Kafka's clients write and read records?
+ * How do Kafka's clients write records?
  *
  * <p>Start at {@link io.quorate.kafka.records.ProduceApis}.
  */

@@ -1,0 +1,447 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.fetch;
+
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.door.stream.Decoder;
+import io.quorate.node.door.stream.PartitionRead;
+import io.quorate.node.door.stream.UnreadBudget;
+import io.quorate.raft.log.LogEntry;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One partition that a connection fetches. Its read follows the log and stays open from fetch to fetch, as long as the
+ * client goes on where the last response ended. The read fills a buffer, from which the responses take. Event loop only.
+ *
+ * <p>The read does not confirm that this node still leads. Two errors would be harmful from a deposed leader, so the
+ * read is opened once more behind the read barrier before them: OFFSET_OUT_OF_RANGE and UNKNOWN_LEADER_EPOCH.
+ */
+final class FetchedPartition {
+    /** How long an unknown topic id waits for the registry. */
+    private static final long NEW_TOPIC_MILLIS = 800;
+
+    /** A request names a topic by its name or, from version 13, by its id. The other one is empty. */
+    record Key(String topic, Uuid topicId, int partition) {
+        boolean hasId() {
+            return !topicId.equals(Uuid.ZERO_UUID);
+        }
+    }
+
+    /** @param isLedElsewhere whether the client may read the topic, and this node knows the partition's leader */
+    record Failure(Errors error, boolean isLedElsewhere) {}
+
+    final Key key;
+
+    private final Fetcher fetcher;
+    private final Deque<LogEntry> buffer = new ArrayDeque<>(0);
+    private long bufferedBytes;
+
+    // What the client has last asked for. A session keeps it from fetch to fetch.
+    private long fetchOffset;
+    private int maxBytes;
+    private int leaderEpoch;
+
+    /** False while the client leaves this partition out of its fetches. */
+    private boolean wanted;
+
+    /** The fetch offset that continues the last response. */
+    private long position;
+
+    private String topic;
+    private @Nullable Read read;
+    private @Nullable Failure failure;
+    private @Nullable Marks marks;
+
+    /** The marks that the session's client has. */
+    private @Nullable Marks told;
+
+    FetchedPartition(Key key, Fetcher fetcher) {
+        this.key = key;
+        this.fetcher = fetcher;
+        this.topic = key.topic();
+    }
+
+    void ask(FetchPartition asked) {
+        fetchOffset = asked.fetchOffset();
+        maxBytes = Math.max(1, asked.partitionMaxBytes());
+        leaderEpoch = asked.currentLeaderEpoch();
+        wanted = true;
+    }
+
+    /** Takes the partition out of the fetches. Its read stays open. */
+    void leaveOut() {
+        wanted = false;
+        told = null;
+    }
+
+    /** Prepares for a new request. */
+    void begin() {
+        failure = null;
+        if (read == null) {
+            return;
+        }
+        read.lookAtMarks();
+        boolean isOutdated =
+                read.begun && marks != null && (fetchOffset < marks.lowWatermark() || leaderEpoch > marks.generation());
+        if (fetchOffset != position || isOutdated) {
+            close();
+        }
+    }
+
+    /** Opens the read, unless it is open or has failed. */
+    void open() {
+        if (read == null && failure == null) {
+            position = fetchOffset;
+            new Read(ReadConsistency.UNCONFIRMED_LEADER, OptionalLong.empty()).start(true);
+        }
+    }
+
+    /** Lets the read go on if it has paused. */
+    void resume() {
+        if (read != null) {
+            read.resume();
+        }
+    }
+
+    /** Ends the read, and drops the buffer. */
+    void close() {
+        Read ended = read;
+        read = null;
+        if (ended != null) {
+            ended.cancel();
+        }
+        buffer.clear();
+        count(-bufferedBytes);
+    }
+
+    void fail(Refusal refusal) {
+        Errors error = ReadErrors.of(refusal);
+        boolean isGone = error == Errors.UNKNOWN_TOPIC_OR_PARTITION && refusal.reason() != Reason.UNKNOWN_PARTITION;
+        fail(isGone && key.hasId() ? Errors.UNKNOWN_TOPIC_ID : error, refusal.reason() == Reason.NOT_LEADER);
+    }
+
+    private void fail(Errors error, boolean isLedElsewhere) {
+        close();
+        failure = new Failure(error, isLedElsewhere);
+        marks = null;
+        fetcher.onChange();
+    }
+
+    boolean isOpen() {
+        return read != null;
+    }
+
+    /** Whether the read has passed the door, and has found its offset. */
+    boolean hasBegun() {
+        return read != null && read.begun;
+    }
+
+    /** Whether the partition waits for an election. */
+    boolean isHeld() {
+        return read != null && read.held;
+    }
+
+    /** Whether the log has records that the client has not got. */
+    boolean hasRecords() {
+        return bufferedBytes > 0 || (read != null && read.isBehind());
+    }
+
+    /** Whether more is about to arrive: the read opens, or waits for nothing but the disk or the decode thread. */
+    boolean isFilling() {
+        return read != null && (read.begun ? read.isBehind() && creditBytes() > 0 && !read.isDelayed() : !read.held);
+    }
+
+    /** The bytes that the buffer still takes. */
+    long creditBytes() {
+        return wanted ? Math.min(maxBytes - bufferedBytes, fetcher.creditBytes(this)) : 0;
+    }
+
+    long bufferedBytes() {
+        return bufferedBytes;
+    }
+
+    /** Empty while the topic's id is not resolved. */
+    String topic() {
+        return topic;
+    }
+
+    Optional<Failure> failure() {
+        boolean isAtFault = read != null && read.atFault && buffer.isEmpty();
+        return isAtFault ? Optional.of(new Failure(Errors.CORRUPT_MESSAGE, false)) : Optional.ofNullable(failure);
+    }
+
+    /** The present marks; the last known ones during an election. */
+    Optional<Marks> marks() {
+        if (read != null) {
+            read.lookAtMarks();
+        }
+        return Optional.ofNullable(marks);
+    }
+
+    /** Notes the marks of a response, and returns whether they are news for the session's client. */
+    boolean tell(Optional<Marks> present) {
+        Marks known = told;
+        told = present.orElse(null);
+        return told != null
+                && (known == null
+                        || known.highWatermark() != told.highWatermark()
+                        || known.lowWatermark() != told.lowWatermark());
+    }
+
+    /**
+     * Takes whole batches for a response.
+     *
+     * @param atLeastOne whether the first batch goes even if it exceeds the limits
+     */
+    List<LogEntry> take(long roomBytes, boolean atLeastOne) {
+        if (buffer.isEmpty()) {
+            return List.of();
+        }
+        List<LogEntry> taken = new ArrayList<>(buffer.size());
+        long limitBytes = Math.min(roomBytes, maxBytes);
+        long bytes = 0;
+        while (!buffer.isEmpty()
+                && (bytes + buffer.getFirst().payload().size() <= limitBytes || (atLeastOne && bytes == 0))) {
+            LogEntry entry = buffer.removeFirst();
+            taken.add(entry);
+            bytes += entry.payload().size();
+            position = entry.nextOffset();
+        }
+        count(-bytes);
+        return taken;
+    }
+
+    private void count(long moreBytes) {
+        if (moreBytes != 0) {
+            bufferedBytes += moreBytes;
+            fetcher.onBuffered(moreBytes, wanted);
+        }
+    }
+
+    /** One attempt to read. The door may call it before it has returned the read, and after it was replaced. */
+    private final class Read implements PartitionRead.Outlet {
+        private final ReadConsistency consistency;
+
+        /** When an earlier attempt first found no leader. */
+        private final OptionalLong heldSinceNanos;
+
+        /** The budget ends a read that waits too long, or keeps a chunk too long. The next fetch opens it again. */
+        private final UnreadBudget.Account memory = fetcher.openLane(refusal -> giveUp());
+
+        private @Nullable PartitionRead opened;
+        private long nextOffset = position;
+        private boolean begun;
+        private boolean held;
+        private boolean paused;
+
+        /** Whether the record after the buffer is malformed. */
+        private boolean atFault;
+
+        Read(ReadConsistency consistency, OptionalLong heldSinceNanos) {
+            this.consistency = consistency;
+            this.heldSinceNanos = heldSinceNanos;
+        }
+
+        /** @param mayCatchUp whether an unknown topic id may wait for the registry */
+        void start(boolean mayCatchUp) {
+            read = this;
+            if (!key.hasId()) {
+                openAs(new TopicPartition(topic, key.partition()));
+                return;
+            }
+            fetcher.context
+                    .door()
+                    .topology()
+                    .ifPresentOrElse(
+                            topology -> {
+                                Optional<String> name = fetcher.context.ids().topicOf(key.topicId());
+                                if (name.isPresent()) {
+                                    topic = name.get();
+                                    openAs(new TopicPartition(
+                                            topic, key.partition(), topology.groupIdOf(topic, key.partition())));
+                                } else if (mayCatchUp) {
+                                    topology.whenCurrent(NEW_TOPIC_MILLIS, current -> ifCurrent(() -> start(false)));
+                                } else {
+                                    fail(Errors.UNKNOWN_TOPIC_ID, false);
+                                }
+                            },
+                            () -> fail(Errors.NOT_LEADER_OR_FOLLOWER, false));
+        }
+
+        private void openAs(TopicPartition partition) {
+            ReadSpec follow =
+                    new ReadSpec(new ReadSpec.From.Offset(position), OptionalLong.empty(), 0, true, consistency);
+            opened = fetcher.openRead(partition, follow, memory, this);
+            if (read != this) {
+                cancel();
+            }
+        }
+
+        private void ifCurrent(Runnable step) {
+            if (read == this) {
+                fetcher.guard(step);
+            }
+        }
+
+        private void replaceBy(Read next) {
+            close();
+            next.start(false);
+            fetcher.onChange();
+        }
+
+        private void giveUp() {
+            if (read == this) {
+                close();
+                fetcher.onChange();
+            }
+        }
+
+        void cancel() {
+            if (opened != null) {
+                opened.cancel();
+            }
+            memory.close();
+        }
+
+        void resume() {
+            if (paused && opened != null) {
+                paused = false;
+                opened.resume();
+            }
+        }
+
+        void lookAtMarks() {
+            if (begun && opened != null) {
+                opened.withMarks(present -> marks = present);
+            }
+        }
+
+        /** A read that has paused hears nothing of new records. */
+        boolean isBehind() {
+            if (paused) {
+                lookAtMarks();
+            }
+            return begun && !atFault && marks != null && nextOffset < marks.highWatermark();
+        }
+
+        boolean isDelayed() {
+            return memory.isWaiting() || (opened != null && opened.waitsForQuota());
+        }
+
+        @Override
+        public void onBegun(long startOffset) {
+            // The marks can be asked for once the door has returned the read.
+            fetcher.context.loop().execute(() -> ifCurrent(this::checkEpoch));
+        }
+
+        private void checkEpoch() {
+            begun = true;
+            lookAtMarks();
+            if (marks == null || leaderEpoch <= marks.generation()) {
+                fetcher.onChange();
+            } else if (consistency.isLinearizable()) {
+                fail(Errors.UNKNOWN_LEADER_EPOCH, false);
+            } else {
+                replaceBy(new Read(ReadConsistency.LEADER, heldSinceNanos));
+            }
+        }
+
+        @Override
+        public boolean isReady() {
+            paused = !begun || atFault || creditBytes() <= 0;
+            return !paused;
+        }
+
+        @Override
+        public long creditBytes() {
+            return FetchedPartition.this.creditBytes();
+        }
+
+        @Override
+        public void onDelayed() {
+            fetcher.onChange();
+        }
+
+        @Override
+        public Optional<Decoder> decoderFor(List<LogEntry> entries) {
+            for (LogEntry entry : entries) {
+                if (OutgoingBatches.isVersion1(entry)) {
+                    return Optional.of(this::rewrite);
+                }
+            }
+            return Optional.empty();
+        }
+
+        /** Runs on the decode thread. */
+        private Result<Decoder.Decoded> rewrite(Decoder.Job job) {
+            OutgoingBatches.Rewritten done =
+                    OutgoingBatches.toVersion2(job.entries(), job.fromOffset(), job.maxBytes());
+            return new Result.Ok<>(new Decoder.Decoded(done.sizeBytes(), done.nextOffset(), present -> {
+                atFault = done.isBeforeFault();
+                onBatches(done.entries(), done.sizeBytes(), present);
+            }));
+        }
+
+        @Override
+        public void onBatches(List<LogEntry> entries, long sizeBytes, Marks present) {
+            for (LogEntry entry : entries) {
+                buffer.addLast(entry);
+                nextOffset = entry.nextOffset();
+            }
+            marks = present;
+            count(sizeBytes);
+            fetcher.onChange();
+        }
+
+        @Override
+        public void onMarks(Marks present, long unused) {
+            marks = present;
+        }
+
+        @Override
+        public void onFinished() {
+            giveUp();
+        }
+
+        @Override
+        public void onRefused(Refusal refusal) {
+            ifCurrent(() -> retryOrFail(refusal));
+        }
+
+        private void retryOrFail(Refusal refusal) {
+            boolean isOutOfRange = refusal.reason() == Reason.BEYOND_TAIL || refusal.reason() == Reason.TRIMMED;
+            long sinceNanos = begun ? fetcher.context.nanoTime() : heldSinceNanos.orElse(fetcher.context.nanoTime());
+            if (isOutOfRange && (begun || !consistency.isLinearizable())) {
+                replaceBy(new Read(ReadConsistency.LEADER, OptionalLong.empty()));
+                return;
+            }
+            Runnable retry = () -> ifCurrent(
+                    () -> replaceBy(new Read(ReadConsistency.UNCONFIRMED_LEADER, OptionalLong.of(sinceNanos))));
+            if (fetcher.context
+                    .elections()
+                    .hold(refusal, new TopicPartition(topic, key.partition()), sinceNanos, retry)) {
+                held = true;
+                begun = false;
+                buffer.clear();
+                count(-bufferedBytes);
+                fetcher.onChange();
+            } else {
+                fail(refusal);
+            }
+        }
+    }
+}

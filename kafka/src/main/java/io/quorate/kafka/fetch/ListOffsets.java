@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.fetch;
+
+import io.quorate.kafka.topics.Brokers;
+import io.quorate.kafka.wire.Request;
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.RecordSearch;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.door.access.Actions;
+import io.quorate.node.door.access.Grant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Serves ListOffsets. Every answer passes the read barrier, because applications take the end of a log as proof that
+ * they have read all that was acknowledged. Event loop only.
+ */
+final class ListOffsets {
+    private static final long LATEST = -1;
+    private static final long EARLIEST = -2;
+    private static final long MAX_TIMESTAMP = -3;
+    private static final long EARLIEST_LOCAL = -4;
+    private static final long LATEST_TIERED = -5;
+    private static final long EARLIEST_PENDING_UPLOAD = -6;
+
+    /** The version that has introduced each of the values above, in their order. */
+    private static final List<Integer> FIRST_VERSIONS = List.of(0, 0, 7, 8, 9, 11);
+
+    private static final int FIRST_VERSION_WITH_EPOCH = 4;
+
+    private final FetchContext context;
+
+    ListOffsets(FetchContext context) {
+        this.context = context;
+    }
+
+    void serve(Request<ListOffsetsRequestData> request) {
+        List<ListOffsetsTopic> topics = request.body().topics();
+        Map<TopicPartition, Long> mentions = topics.stream()
+                .flatMap(topic -> topic.partitions().stream().map(asked -> partitionOf(topic, asked)))
+                .collect(Collectors.groupingBy(Function.identity(), LinkedHashMap::new, Collectors.counting()));
+        ListOffsetsResponseData response = new ListOffsetsResponseData();
+        Runnable topicDone = afterAll(topics.size(), () -> request.answer(response));
+        for (ListOffsetsTopic topic : topics) {
+            ListOffsetsTopicResponse answers = new ListOffsetsTopicResponse().setName(topic.name());
+            response.topics().add(answers);
+            List<Lookup> lookups = topic.partitions().stream()
+                    .map(asked -> new Lookup(request, partitionOf(topic, asked), asked))
+                    .toList();
+            lookups.forEach(lookup -> answers.partitions().add(lookup.answer));
+            request.<Boolean>enter(
+                    Actions.findOffset(topic.name()),
+                    (grant, done) -> {
+                        Runnable lookupDone = afterAll(lookups.size(), () -> done.accept(new Result.Ok<>(true)));
+                        lookups.forEach(lookup ->
+                                lookup.start(grant, mentions.getOrDefault(lookup.partition, 0L) > 1, lookupDone));
+                    },
+                    result -> {
+                        if (result instanceof Result.Refused<Boolean> refused) {
+                            short error = ReadErrors.of(refused.refusal()).code();
+                            answers.partitions().forEach(answer -> answer.setErrorCode(error));
+                        }
+                        topicDone.run();
+                    });
+        }
+    }
+
+    private static TopicPartition partitionOf(ListOffsetsTopic topic, ListOffsetsPartition asked) {
+        return new TopicPartition(topic.name(), asked.partitionIndex());
+    }
+
+    /** Returns a step that runs {@code then} when it has run {@code count} times. */
+    private static Runnable afterAll(int count, Runnable then) {
+        if (count == 0) {
+            then.run();
+        }
+        int[] left = {count};
+        return () -> {
+            if (--left[0] == 0) {
+                then.run();
+            }
+        };
+    }
+
+    /** The question about one partition. */
+    private final class Lookup {
+        private final Request<?> request;
+        private final TopicPartition partition;
+        private final ListOffsetsPartition asked;
+        private final ListOffsetsPartitionResponse answer;
+        private OptionalLong heldSinceNanos = OptionalLong.empty();
+        private Runnable done = () -> {};
+
+        Lookup(Request<?> request, TopicPartition partition, ListOffsetsPartition asked) {
+            this.request = request;
+            this.partition = partition;
+            this.asked = asked;
+            this.answer = new ListOffsetsPartitionResponse().setPartitionIndex(partition.partition());
+        }
+
+        void start(Grant grant, boolean isDuplicate, Runnable onDone) {
+            done = onDone;
+            long time = asked.timestamp();
+            if (isDuplicate) {
+                fail(Errors.INVALID_REQUEST);
+            } else if (time < EARLIEST_PENDING_UPLOAD
+                    || (time < 0 && request.version() < FIRST_VERSIONS.get((int) (LATEST - time)))) {
+                fail(Errors.UNSUPPORTED_VERSION);
+            } else {
+                ask(grant);
+            }
+        }
+
+        private void ask(Grant grant) {
+            grant.node()
+                    .whenKnown(
+                            partition,
+                            unsure -> unsure.ifPresentOrElse(refusal -> refuse(grant, refusal), () -> grant.node()
+                                    .tail(
+                                            partition,
+                                            ReadConsistency.LEADER,
+                                            orRefuse(grant, marks -> answer(grant, marks)))));
+        }
+
+        private void answer(Grant grant, Marks marks) {
+            long time = asked.timestamp();
+            if (asked.currentLeaderEpoch() > marks.generation()) {
+                fail(Errors.UNKNOWN_LEADER_EPOCH);
+            } else if (time == LATEST) {
+                succeed(marks.highWatermark(), -1, marks.generation());
+            } else if (time == EARLIEST || time == EARLIEST_LOCAL) {
+                succeed(marks.lowWatermark(), -1, -1);
+            } else if (time == LATEST_TIERED || time == EARLIEST_PENDING_UPLOAD) {
+                // There is no second tier of storage.
+                done.run();
+            } else {
+                RecordSearch search = new RecordSearch(
+                        time == MAX_TIMESTAMP ? OptionalLong.empty() : OptionalLong.of(time),
+                        context.hasLogAppendTime(partition.topic()));
+                grant.node()
+                        .findRecord(
+                                partition,
+                                search,
+                                orRefuse(
+                                        grant,
+                                        found -> found.ifPresentOrElse(
+                                                match -> succeed(
+                                                        match.offset(), match.timestampMillis(), match.generation()),
+                                                done)));
+            }
+        }
+
+        private <T> Consumer<Result<T>> orRefuse(Grant grant, Consumer<T> then) {
+            return result -> result.ifOkOrElse(then, refusal -> refuse(grant, refusal));
+        }
+
+        private void refuse(Grant grant, Refusal refusal) {
+            long sinceNanos = heldSinceNanos.orElse(context.nanoTime());
+            heldSinceNanos = OptionalLong.of(sinceNanos);
+            if (!context.elections().hold(refusal, partition, sinceNanos, () -> request.connection()
+                    .guard(() -> ask(grant)))) {
+                fail(ReadErrors.of(refusal));
+            }
+        }
+
+        private void succeed(long offset, long timestampMillis, long generation) {
+            answer.setOffset(offset).setTimestamp(timestampMillis);
+            if (request.version() >= FIRST_VERSION_WITH_EPOCH) {
+                answer.setLeaderEpoch(Brokers.epochOf(generation));
+            }
+            done.run();
+        }
+
+        private void fail(Errors error) {
+            answer.setErrorCode(error.code());
+            done.run();
+        }
+    }
+}

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.fetch;
+
+import io.quorate.kafka.topics.Brokers;
+import io.quorate.kafka.wire.Batches;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchCompressor;
+import io.quorate.wire.BatchHeader;
+import io.quorate.wire.InvalidBatchException;
+import io.quorate.wire.RecordBatch;
+import io.quorate.wire.RecordBatchBuilder;
+import io.quorate.wire.RecordCursor;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/**
+ * Turns stored batches into Kafka's. From byte 16 on, a batch of version 2 is one already.
+ *
+ * <pre>
+ *  at size stored            sent
+ *   0    8 size, version     base offset
+ *   8    4 length            the same
+ *  12    4 0                 leader epoch
+ *  17    4 checksum          a new one for LogAppendTime
+ *  21    2 attributes        with bit 3 for LogAppendTime
+ *  35    8 latest timestamp  the time of the append for LogAppendTime
+ * </pre>
+ */
+final class OutgoingBatches {
+    /** A batch of version 1 is cut after this many bytes. A loss marker can have a million records. */
+    static final int PIECE_BYTES = 1 << 20;
+
+    private static final int VERSION_AT = 4;
+    private static final int LEADING_BYTES = 16;
+    private static final int EPOCH_AT = 12;
+    private static final int CRC_AT = 17;
+    private static final int ATTRIBUTES_AT = 21;
+    private static final int MAX_TIMESTAMP_AT = 35;
+    private static final int STAMPED_BYTES = MAX_TIMESTAMP_AT + Long.BYTES;
+    private static final short LOG_APPEND_TIME = 1 << 3;
+
+    /**
+     * Batches of version 2.
+     *
+     * @param isBeforeFault whether the record at {@code nextOffset} is malformed
+     */
+    record Rewritten(List<LogEntry> entries, long sizeBytes, long nextOffset, boolean isBeforeFault) {}
+
+    private OutgoingBatches() {}
+
+    /** @param entries of version 2; their bytes are not copied */
+    static Batches of(List<LogEntry> entries, boolean logAppendTime) {
+        int newBytes = logAppendTime ? STAMPED_BYTES : LEADING_BYTES;
+        List<ByteBuffer> parts = new ArrayList<>(2 * entries.size());
+        for (LogEntry entry : entries) {
+            Payload stored = entry.payload();
+            ByteBuffer rest =
+                    ByteBuffer.wrap(stored.array(), stored.arrayOffset() + newBytes, stored.size() - newBytes);
+            ByteBuffer head = ByteBuffer.allocate(newBytes)
+                    .put(0, stored.array(), stored.arrayOffset(), newBytes)
+                    .putLong(0, entry.baseOffset())
+                    .putInt(EPOCH_AT, Brokers.epochOf(entry.term()));
+            if (logAppendTime) {
+                stamp(head, rest, entry.timestampMillis());
+            }
+            parts.add(head);
+            parts.add(rest);
+        }
+        return new Batches(parts);
+    }
+
+    private static void stamp(ByteBuffer head, ByteBuffer rest, long appendTimeMillis) {
+        head.putShort(ATTRIBUTES_AT, (short) (head.getShort(ATTRIBUTES_AT) | LOG_APPEND_TIME))
+                .putLong(MAX_TIMESTAMP_AT, appendTimeMillis);
+        CRC32C crc = new CRC32C();
+        crc.update(head.duplicate().position(ATTRIBUTES_AT));
+        crc.update(rest.duplicate());
+        head.putInt(CRC_AT, (int) crc.getValue());
+    }
+
+    static boolean isVersion1(LogEntry entry) {
+        return entry.payload().array()[entry.payload().arrayOffset() + VERSION_AT] == BatchHeader.VERSION;
+    }
+
+    /** Rewrites the entries from an offset on, until they have {@code enoughBytes}. Not for the event loop. */
+    static Rewritten toVersion2(List<LogEntry> entries, long fromOffset, int enoughBytes) {
+        List<LogEntry> rewritten = new ArrayList<>();
+        long sizeBytes = 0;
+        long nextOffset = fromOffset;
+        for (LogEntry entry : entries) {
+            if (entry.nextOffset() <= nextOffset) {
+                continue;
+            }
+            LogEntry piece = entry;
+            if (isVersion1(entry)) {
+                long baseOffset = Math.max(nextOffset, entry.baseOffset());
+                RecordBatchBuilder records = recordsFrom(entry, baseOffset);
+                if (records.recordCount() == 0) {
+                    return new Rewritten(rewritten, sizeBytes, nextOffset, true);
+                }
+                // The producer is left out: its numbers may not fit into version 2, and no consumer needs them.
+                Payload batch = Payload.wrap(records.build(0, 0, 0));
+                piece = new LogEntry(
+                        entry.id(), entry.type(), baseOffset, records.recordCount(), entry.timestampMillis(), batch);
+            }
+            rewritten.add(piece);
+            sizeBytes += piece.payload().size();
+            nextOffset = piece.nextOffset();
+            if (sizeBytes >= enoughBytes || nextOffset < entry.nextOffset()) {
+                break;
+            }
+        }
+        return new Rewritten(rewritten, sizeBytes, nextOffset, false);
+    }
+
+    /** Copies the records of one piece. It is empty if the record at the offset is malformed. */
+    private static RecordBatchBuilder recordsFrom(LogEntry entry, long offset) {
+        Payload stored = entry.payload();
+        int expectedBytes = Math.min(PIECE_BYTES, stored.size() + Integer.BYTES * (entry.recordCount() + 2));
+        RecordBatchBuilder piece = RecordBatchBuilder.version2(expectedBytes, BatchCompressor.NONE);
+        try {
+            RecordCursor record = RecordBatch.of(stored.array(), stored.arrayOffset(), stored.size())
+                    .cursor();
+            while (piece.sizeBytes() < PIECE_BYTES && record.next()) {
+                if (entry.baseOffset() + record.index() >= offset) {
+                    piece.append(record);
+                }
+            }
+            return piece;
+        } catch (InvalidBatchException malformed) {
+            // The records before the fault go first. The next piece begins at the fault.
+            return piece;
+        }
+    }
+}
