@@ -13,6 +13,7 @@ import io.quorate.node.door.access.Actions;
 import io.quorate.node.door.access.Caller;
 import io.quorate.node.door.login.Credentials;
 import io.quorate.node.door.login.Origin;
+import io.quorate.node.door.login.Stranger;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.seam.EventLoop;
 import java.nio.ByteBuffer;
@@ -61,6 +62,9 @@ public final class Connection {
     private final EventLoop loop;
     private final Channel channel;
     private final Origin origin;
+    /** The answer to every login, if the port has not admitted this connection. */
+    private final Optional<Refusal> barred;
+
     private final RequestMemory.Account memory;
     private final Inbox inbox;
     private final Outbox outbox;
@@ -74,6 +78,9 @@ public final class Connection {
     /** A whole frame that cannot start yet. */
     private byte @Nullable [] next;
 
+    /** Takes the next frame if that is a message of SASL without a request's header. */
+    private @Nullable Consumer<byte[]> bareReader;
+
     /** When bytes last came, or a request was last answered. */
     private long activeNanos;
 
@@ -86,11 +93,12 @@ public final class Connection {
     private boolean finishing;
     private boolean closed;
 
-    Connection(OpenConnections all, Channel channel, Origin origin) {
+    Connection(OpenConnections all, Channel channel, Origin origin, Optional<Refusal> barred) {
         this.all = all;
         this.loop = all.host.loop();
         this.channel = channel;
         this.origin = origin;
+        this.barred = barred;
         this.memory = all.memory.open(advance, this::close);
         this.inbox = new Inbox(new FrameRules(), memory);
         this.outbox = new Outbox(channel, loop, door().unread(), advance, this::close);
@@ -156,6 +164,10 @@ public final class Connection {
 
     /** Logs the client in. A success replaces the connection's earlier caller. */
     public void login(Credentials credentials, Consumer<Result<Caller>> then) {
+        if (barred.isPresent()) {
+            then.accept(new Result.Refused<>(barred.get()));
+            return;
+        }
         Runnable resume = pause();
         door().login(origin, credentials, Actions.CONNECT, new LoginEnd(), result -> {
             if (result instanceof Result.Ok<Caller> admitted) {
@@ -167,6 +179,18 @@ public final class Connection {
             guard(() -> then.accept(result));
             resume.run();
         });
+    }
+
+    /** Gives the next frame to the reader, and does not take it for a request. Only before a login. */
+    public void readBareFrame(Consumer<byte[]> reader) {
+        bareReader = reader;
+    }
+
+    /** Answers a frame of {@link #readBareFrame}. */
+    public void sendBareFrame(byte[] bytes) {
+        if (!closed) {
+            outbox.sendBare(bytes);
+        }
     }
 
     /** Sends the responses that are ready, and disconnects. The reason goes to the node's log. */
@@ -245,6 +269,14 @@ public final class Connection {
         if (frame == null) {
             return false;
         }
+        Consumer<byte[]> reader = bareReader;
+        if (reader != null) {
+            bareReader = null;
+            next = null;
+            memory.finish(frame.length);
+            reader.accept(frame);
+            return true;
+        }
         ByteBuffer head = ByteBuffer.wrap(frame);
         short version = head.getShort(Short.BYTES);
         Apis.Api<?> api = all.apis.find(head.getShort(0), version);
@@ -300,7 +332,14 @@ public final class Connection {
 
     /** The certificate of the connection decides. Unless security is on, a client without one gets in too. */
     private void loginWithoutCredentials() {
-        login(Credentials.NONE, result -> result.ifOkOrElse(admitted -> {}, refusal -> close(refusal.message())));
+        login(Credentials.NONE, result -> result.ifOkOrElse(admitted -> {}, refusal -> close(adviceFor(refusal))));
+    }
+
+    private static String adviceFor(Refusal refusal) {
+        return refusal.equals(Stranger.WITHOUT_CREDENTIALS.refusal())
+                ? "this cluster needs a login, and the client has sent none; set its security.protocol to SASL_SSL with a"
+                        + " user and a password or token, or to SSL with a client certificate"
+                : refusal.message();
     }
 
     private void checkSilence() {
@@ -374,7 +413,7 @@ public final class Connection {
 
         @Override
         public void checkLength(int length) {
-            if (length >= MIN_FRAME_BYTES && length <= all.maxFrameBytes) {
+            if (length >= (bareReader == null ? MIN_FRAME_BYTES : 0) && length <= all.maxFrameBytes) {
                 return;
             }
             Optional<WrongProtocol> other = WrongProtocol.of(length);
@@ -386,7 +425,7 @@ public final class Connection {
 
         @Override
         public void checkApi(short key, short version) {
-            frameNeedsLogin = all.apis.find(key, version).needsLogin();
+            frameNeedsLogin = bareReader == null && all.apis.find(key, version).needsLogin();
         }
 
         /** A large frame may be the first one of a client that needs no credentials. */

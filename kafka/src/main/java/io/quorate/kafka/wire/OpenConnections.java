@@ -2,10 +2,12 @@
 package io.quorate.kafka.wire;
 
 import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.door.login.Origin;
 import io.quorate.node.protocol.port.Protocol;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -28,6 +30,10 @@ public final class OpenConnections implements Protocol.Connections {
 
     private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    private static final Refusal NEEDS_TLS = Refusal.of(
+            Refusal.Reason.UNAUTHENTICATED,
+            "it speaks plain text, but tls.mode is require; set the client's security.protocol to SSL or SASL_SSL");
+
     final Apis apis;
     final Protocol.Host host;
     final RequestMemory memory;
@@ -49,7 +55,15 @@ public final class OpenConnections implements Protocol.Connections {
 
     @Override
     public void serve(Channel channel, Origin origin) {
-        Connection connection = new Connection(this, channel, origin);
+        start(new Connection(this, channel, origin, Optional.empty()));
+    }
+
+    @Override
+    public void refusePlainText(Channel channel, Origin origin) {
+        start(new Connection(this, channel, origin, Optional.of(NEEDS_TLS)));
+    }
+
+    private void start(Connection connection) {
         open.add(connection);
         connection.onClose(() -> open.remove(connection));
         connection.start();

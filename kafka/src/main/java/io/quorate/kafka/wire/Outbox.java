@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.wire;
 
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
 import io.quorate.node.door.stream.UnreadBudget;
@@ -44,9 +45,19 @@ final class Outbox {
             disconnect.accept(unread.overloaded().message());
             return;
         }
-        unread.sent(bytes);
+        write(response.write(channel.alloc()), bytes);
+    }
+
+    /** Sends a short message of SASL, which has a length but no header. */
+    void sendBare(byte[] message) {
+        ByteBuf frame = channel.alloc().ioBuffer(Integer.BYTES + message.length);
+        write(frame.writeInt(message.length).writeBytes(message), UnreadBudget.footprint(frame.readableBytes()));
+    }
+
+    private void write(ByteBuf frame, long footprint) {
+        unread.sent(footprint);
         unwritten++;
-        channel.write(response.write(channel.alloc())).addListener(onWritten);
+        channel.write(frame).addListener(onWritten);
         if (!flushScheduled) {
             flushScheduled = true;
             loop.execute(flush);

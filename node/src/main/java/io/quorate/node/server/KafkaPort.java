@@ -109,10 +109,19 @@ final class KafkaPort {
             }
         };
         connection.pipeline().addLast(early);
-        clients.arrive(connection, tls -> {
-            silence.cancel();
-            connection.pipeline().remove(early);
-            connections.orElseThrow().serve(connection, Origin.of(connection.remoteAddress(), tls.orElse(null)));
-        });
+        clients.arrive(
+                connection,
+                tls -> {
+                    silence.cancel();
+                    connection.pipeline().remove(early);
+                    connections
+                            .orElseThrow()
+                            .serve(connection, Origin.of(connection.remoteAddress(), tls.orElse(null)));
+                },
+                // Kafka's client would take an alert of TLS for a length, and run out of memory.
+                Optional.of(() -> {
+                    connection.pipeline().remove(early);
+                    connections.orElseThrow().refusePlainText(connection, Origin.of(connection.remoteAddress(), null));
+                }));
     }
 }

@@ -30,7 +30,7 @@ public record Stranger(Refusal refusal, String user, String cause) implements Id
             "send one authorization header: \"Basic\" with user:password in UTF-8 and Base64, or \"Bearer\" with a token",
             "malformed authorization header");
 
-    private static final Refusal REJECTED = Refusal.of(
+    public static final Refusal REJECTED = Refusal.of(
             Reason.UNAUTHENTICATED,
             "the password, token or certificate is wrong, expired or revoked; an administrator finds the cause in the audit log");
 

@@ -43,6 +43,7 @@ final class Arrival extends ChannelDuplexHandler {
     private final Channel connection;
     private final HandshakeTurns turns;
     private final Consumer<Optional<SSLSession>> onAdmitted;
+    private final Optional<Runnable> refusePlainText;
 
     /** The bytes that came before the handshake got its first turn. */
     private final Queue<ByteBuf> early = new ArrayDeque<>();
@@ -51,11 +52,17 @@ final class Arrival extends ChannelDuplexHandler {
     private Runnable lastStep = () -> {};
     private int unfinishedSteps;
 
-    Arrival(Port port, Channel connection, HandshakeTurns turns, Consumer<Optional<SSLSession>> onAdmitted) {
+    Arrival(
+            Port port,
+            Channel connection,
+            HandshakeTurns turns,
+            Consumer<Optional<SSLSession>> onAdmitted,
+            Optional<Runnable> refusePlainText) {
         this.port = port;
         this.connection = connection;
         this.turns = turns;
         this.onAdmitted = onAdmitted;
+        this.refusePlainText = refusePlainText;
     }
 
     @Override
@@ -98,8 +105,13 @@ final class Arrival extends ChannelDuplexHandler {
         } else if (port.takesPlainText(connection)) {
             enter(Optional.empty());
         } else {
-            state = State.REFUSED;
             port.failed(connection, "it came in plain text, but tls.mode is require");
+            if (refusePlainText.isPresent()) {
+                refusePlainText.get().run();
+                connection.pipeline().remove(this);
+                return;
+            }
+            state = State.REFUSED;
             // A full close could reset the connection before the client has read the alert.
             context.writeAndFlush(Unpooled.wrappedBuffer(TLS_ALERT))
                     .addListener(sent -> ((DuplexChannel) connection).shutdownOutput());

@@ -119,7 +119,16 @@ public final class Port {
      * @param onAdmitted adds the protocol's handlers at the end of the pipeline; it gets the TLS session, if there is one
      */
     public void arrive(Channel connection, Consumer<Optional<SSLSession>> onAdmitted) {
-        connection.pipeline().addFirst(new Arrival(this, connection, turns, onAdmitted));
+        arrive(connection, onAdmitted, Optional.empty());
+    }
+
+    /**
+     * @param refusePlainText adds handlers that tell a client in its own protocol that it needs TLS. The connection stays
+     *     among the unfinished handshakes. Without it, the client gets an alert of TLS
+     */
+    public void arrive(
+            Channel connection, Consumer<Optional<SSLSession>> onAdmitted, Optional<Runnable> refusePlainText) {
+        connection.pipeline().addFirst(new Arrival(this, connection, turns, onAdmitted, refusePlainText));
         arriving.add(connection.remoteAddress(), connection)
                 .ifPresent(loser -> refuse(loser, arriving.limit() + " unfinished handshakes"));
         connection.closeFuture().addListener(closed -> arriving.remove(connection));

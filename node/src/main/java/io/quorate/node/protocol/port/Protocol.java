@@ -26,6 +26,9 @@ public interface Protocol {
         /** Takes a connection that its {@link Port} has admitted. */
         void serve(Channel connection, Origin origin);
 
+        /** Takes a connection in plain text that its port has refused, to tell the client why. It must get no login. */
+        void refusePlainText(Channel connection, Origin origin);
+
         /** Takes no more requests, and closes each connection once it has the results of its batches. */
         void shutDown();
     }
