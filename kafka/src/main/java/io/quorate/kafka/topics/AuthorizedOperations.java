@@ -35,8 +35,10 @@ final class AuthorizedOperations {
 
     private static int on(Grant grant, Resource resource) {
         return bits(grant, Operation.CREATE, resource, CREATE)
-                | bits(grant, Operation.ALTER, resource, ALTER | ALTER_CONFIGS)
-                | bits(grant, Operation.DESCRIBE, resource, DESCRIBE | DESCRIBE_CONFIGS);
+                | bits(grant, Operation.ALTER, resource, ALTER)
+                | bits(grant, Operation.ALTER_CONFIGS, resource, ALTER_CONFIGS)
+                | bits(grant, Operation.DESCRIBE, resource, DESCRIBE)
+                | bits(grant, Operation.DESCRIBE_CONFIGS, resource, DESCRIBE_CONFIGS);
     }
 
     private static int bits(Grant grant, Operation operation, Resource resource, int ifAllowed) {

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * Answers Metadata, from which clients learn the nodes, the topics and the leaders. Event loop only.
  *
  * <pre>
- *   catch up with the registry ──► check rights ──► wait for elections ──► answer
+ *   catch up with the registry ──► check rights ──► create missing topics ──► wait for elections ──► answer
  * </pre>
  */
 final class Metadata {
@@ -56,6 +56,7 @@ final class Metadata {
     private final TopicIds ids;
     private final Brokers brokers;
     private final Elections elections;
+    private final AutoCreation creation;
     private final AddressWarnings addresses = new AddressWarnings(LOG::warn);
 
     Metadata(Protocol.Host host) {
@@ -63,6 +64,7 @@ final class Metadata {
         this.ids = new TopicIds(host);
         this.brokers = new Brokers(host);
         this.elections = new Elections(host.loop());
+        this.creation = new AutoCreation(host);
     }
 
     void serve(Request<MetadataRequestData> request) {
@@ -114,7 +116,7 @@ final class Metadata {
             lookup.catchUp(lacksTopic, isCurrent -> {
                 current = isCurrent;
                 asked.forEach(this::check);
-                awaitElections();
+                createMissing();
             });
         }
 
@@ -139,6 +141,25 @@ final class Metadata {
                 return Errors.LEADER_NOT_AVAILABLE;
             }
             return topic.isById() ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+        }
+
+        private void createMissing() {
+            List<String> missing = allowed.keySet().stream()
+                    .filter(name -> !lookup.knows(name))
+                    .toList();
+            if (missing.isEmpty() || !current || !request.body().allowAutoTopicCreation()) {
+                awaitElections();
+                return;
+            }
+            creation.create(
+                    lookup,
+                    missing,
+                    (name, error) -> errors.put(new Asked(name, Uuid.ZERO_UUID), error),
+                    () -> lookup.catchUp(true, isCurrent -> {
+                        // Some topics may have to wait for the next request.
+                        current = false;
+                        awaitElections();
+                    }));
         }
 
         private void awaitElections() {
