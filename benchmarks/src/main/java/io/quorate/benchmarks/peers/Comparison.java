@@ -66,6 +66,7 @@ public final class Comparison {
             case "kafka" -> new KafkaContender(kafka, false, basePort);
             case "kafka-flushed" -> new KafkaContender(kafka, true, basePort);
             case "quorate" -> new QuorateContender(root.resolve("bin/quorate"), basePort);
+            case "quorate-kafka" -> new KafkaPortContender(new QuorateContender(root.resolve("bin/quorate"), basePort));
             case "quorate-tls" -> new SecuredContender(new QuorateContender(root.resolve("bin/quorate"), basePort));
             default -> new QuorateContender(Path.of(name).toAbsolutePath(), basePort);
         };

@@ -123,7 +123,10 @@ public final class PartitionComparison {
     }
 
     static List<String> rows(Workload workload, List<List<Map<String, Double>>> logs) {
-        String format = workload.pace() == Workload.Pace.FULL ? "%,.0f" : "%,.2f";
+        String format = switch (workload.pace()) {
+            case STEADY, SINGLE -> "%,.2f";
+            case FULL, READ, FAILOVER -> "%,.0f";
+        };
         return logs.stream()
                 .flatMap(List::stream)
                 .flatMap(round -> round.keySet().stream())
@@ -158,28 +161,36 @@ public final class PartitionComparison {
             this.load = new Load(client);
         }
 
-        private void warmUp() throws InterruptedException {
+        private void warmUp() throws InterruptedException, ExecutionException {
+            if (workload.pace() == Workload.Pace.FAILOVER) {
+                return;
+            }
             // The first records wait for the leaders of the new topic, which must not use up the warm-up.
             run(turn.dividedBy(4));
             run(turn.multipliedBy(WARM_UP_TURNS));
         }
 
-        private void takeTurn() throws InterruptedException {
-            run(turn.dividedBy(4));
-            double cpuBefore = CodecTrial.cpuSeconds(cluster.processes());
-            long recordsBefore = load.appended();
-            Map<String, Double> figures = new TreeMap<>(run(turn));
-            double cpuMicros = 1e6 * (CodecTrial.cpuSeconds(cluster.processes()) - cpuBefore);
-            figures.put("CPU of the nodes, microseconds per record", cpuMicros / (load.appended() - recordsBefore));
+        private void takeTurn() throws InterruptedException, ExecutionException {
+            Map<String, Double> figures = workload.pace() == Workload.Pace.FAILOVER ? run(turn) : runWithCpu();
             if (!failed) {
                 rounds.add(figures);
                 System.err.println(workload.cells() + " | " + name + ": " + figures);
             }
         }
 
-        private Map<String, Double> run(Duration length) throws InterruptedException {
+        private Map<String, Double> runWithCpu() throws InterruptedException, ExecutionException {
+            run(turn.dividedBy(4));
+            double cpuBefore = CodecTrial.cpuSeconds(cluster.processes());
+            long recordsBefore = workload.records(load, client);
+            Map<String, Double> figures = new TreeMap<>(run(turn));
+            double cpuMicros = 1e6 * (CodecTrial.cpuSeconds(cluster.processes()) - cpuBefore);
+            figures.put("CPU of the nodes, microseconds per record", cpuMicros / (workload.records(load, client) - recordsBefore));
+            return figures;
+        }
+
+        private Map<String, Double> run(Duration length) throws InterruptedException, ExecutionException {
             try {
-                return failed ? Map.of() : workload.run(load, length);
+                return failed ? Map.of() : workload.run(load, client, cluster, length);
             } catch (IllegalStateException failure) {
                 System.err.println(
                         workload.cells() + " | " + name + ": " + failure + ", caused by " + failure.getCause());

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.benchmarks.peers;
 
+import java.io.UncheckedIOException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +31,7 @@ final class Trial implements AutoCloseable {
     record Figures(double startSeconds, double recordsPerSecond, double latencyMillis, double failoverMillis) {}
 
     private final Path directory;
+    private final List<ProcessBuilder> commands = new ArrayList<>();
     private final List<Process> nodes = new ArrayList<>();
 
     Trial(Path parent) throws IOException {
@@ -38,7 +40,6 @@ final class Trial implements AutoCloseable {
 
     /** Starts the nodes, and returns the {@code nanoTime} at which the first one was started. */
     long start(Contender contender) throws IOException, InterruptedException {
-        List<ProcessBuilder> commands = new ArrayList<>();
         for (int node = 1; node <= Contender.NODES; node++) {
             Path home = Files.createDirectory(homeOf(node));
             commands.add(new ProcessBuilder(contender.prepare(node, home))
@@ -76,10 +77,23 @@ final class Trial implements AutoCloseable {
             load.latenciesMillis(WARM_UP.dividedBy(4));
             double[] latencies = load.latenciesMillis(MEASUREMENT);
 
-            nodes.get(client.leader() - 1).destroyForcibly();
+            kill(client.leader());
             double[] afterKill = load.latenciesMillis(Duration.ofSeconds(1));
             return new Figures(
                     startSeconds, recordsPerSecond, latencies[latencies.length / 2], afterKill[afterKill.length - 1]);
+        }
+    }
+
+    void kill(int node) {
+        nodes.get(node - 1).destroyForcibly();
+    }
+
+    void restart(int node) throws InterruptedException {
+        nodes.get(node - 1).waitFor();
+        try {
+            nodes.set(node - 1, commands.get(node - 1).start());
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
         }
     }
 

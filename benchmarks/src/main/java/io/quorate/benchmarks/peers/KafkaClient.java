@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.benchmarks.peers;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
+
+/** Kafka's Java client on one topic. It has the same settings for every log that speaks Kafka's protocol. */
+final class KafkaClient implements Contender.Client {
+    /** Half of the producer's buffer. Each batch takes its full size from it, however few records it gets. */
+    private static final int BATCH_BYTES_OF_ALL_PARTITIONS = 16 << 20;
+
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    private final List<String> bootstrap;
+    private final String topic;
+    private final int partitions;
+    private final Admin admin;
+    private final KafkaProducer<byte[], byte[]> producer;
+    private long keys;
+    private long read;
+
+    /** Waits for the nodes, and creates the topic. */
+    KafkaClient(List<String> bootstrap, String topic, int partitions, Map<String, String> topicSettings)
+            throws ExecutionException, InterruptedException {
+        this.bootstrap = bootstrap;
+        this.topic = topic;
+        this.partitions = partitions;
+        this.admin = Admin.create(Map.of("bootstrap.servers", bootstrap, "reconnect.backoff.max.ms", 100));
+        await("all nodes", () -> admin.describeCluster().nodes().get().size() == Contender.NODES);
+        admin.createTopics(List.of(new NewTopic(topic, partitions, (short) Contender.NODES).configs(topicSettings)))
+                .all()
+                .get();
+        // Kafka's default batches are small and wait for more records, which would put it at a disadvantage here.
+        this.producer = producer(Map.of(
+                "bootstrap.servers",
+                bootstrap,
+                "acks",
+                "all",
+                "linger.ms",
+                0,
+                "batch.size",
+                Math.min(256 << 10, BATCH_BYTES_OF_ALL_PARTITIONS / partitions),
+                "reconnect.backoff.max.ms",
+                100));
+        // A partition that is still being created may refuse a first batch and take the second. The first is then
+        // out of order for ever. So each partition gets one batch alone.
+        for (int partition = 0; partition < partitions; partition++) {
+            producer.send(new ProducerRecord<>(topic, partition, null, new byte[0]));
+        }
+        producer.flush();
+    }
+
+    private static KafkaProducer<byte[], byte[]> producer(Map<String, Object> settings) {
+        return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
+    }
+
+    @Override
+    public void append(byte[] record, Consumer<@Nullable Exception> done) {
+        producer.send(
+                new ProducerRecord<>(topic, partitions > 1 ? Contender.key(++keys) : null, record),
+                (result, failure) -> done.accept(failure));
+    }
+
+    /** Reads the whole topic again and again, at least once. The time starts when the consumer is connected. */
+    double readPerSecond(Duration length) {
+        List<TopicPartition> all = IntStream.range(0, partitions)
+                .mapToObj(partition -> new TopicPartition(topic, partition))
+                .toList();
+        // By default the fetch at the end of a pass would hold up the next pass for half a second.
+        Map<String, Object> settings = Map.of("bootstrap.servers", bootstrap, "fetch.max.wait.ms", 5);
+        try (KafkaConsumer<byte[], byte[]> consumer =
+                new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+            consumer.assign(all);
+            long stored = consumer.endOffsets(all).values().stream()
+                    .mapToLong(Long::longValue)
+                    .sum();
+            long before = read;
+            long start = System.nanoTime();
+            do {
+                all.forEach(partition -> consumer.seek(partition, 0));
+                readPass(consumer, stored);
+            } while (System.nanoTime() - start < length.toNanos());
+            return (read - before) * 1e9 / (System.nanoTime() - start);
+        }
+    }
+
+    private void readPass(KafkaConsumer<byte[], byte[]> consumer, long stored) {
+        long[] nextOffsets = new long[partitions];
+        long end = read + stored;
+        while (read < end) {
+            long before = read;
+            for (ConsumerRecord<byte[], byte[]> record : consumer.poll(PATIENCE)) {
+                if (record.offset() != nextOffsets[record.partition()]++) {
+                    throw new IllegalStateException("partition " + record.partition() + " leapt to " + record.offset());
+                }
+                read++;
+            }
+            if (read == before) {
+                throw new IllegalStateException("no record within " + PATIENCE);
+            }
+        }
+    }
+
+    /** Counts the records of all reads so far. */
+    long recordsRead() {
+        return read;
+    }
+
+    /**
+     * Kills the leader of the first partition under a producer with default settings, and starts it again. Returns the
+     * longest wait for an acknowledgement.
+     */
+    double failoverMillis(Trial cluster, Duration length) throws ExecutionException, InterruptedException {
+        try (KafkaProducer<byte[], byte[]> plain = producer(Map.of("bootstrap.servers", bootstrap))) {
+            Load load = new Load((record, done) ->
+                    plain.send(new ProducerRecord<>(topic, 0, null, record), (result, failure) -> done.accept(failure)));
+            load.latenciesMillis(length);
+            int leader = leader();
+            cluster.kill(leader);
+            double[] afterKill = load.latenciesMillis(length);
+            cluster.restart(leader);
+            await("all replicas", () -> firstPartition().isr().size() == Contender.NODES);
+            return afterKill[afterKill.length - 1];
+        }
+    }
+
+    @Override
+    public int leader() throws ExecutionException, InterruptedException {
+        await("a leader", () -> firstPartition().leader() != null);
+        return firstPartition().leader().id();
+    }
+
+    private TopicPartitionInfo firstPartition() throws ExecutionException, InterruptedException {
+        return admin.describeTopics(List.of(topic))
+                .allTopicNames()
+                .get()
+                .values()
+                .iterator()
+                .next()
+                .partitions()
+                .get(0);
+    }
+
+    private interface Condition {
+        boolean holds() throws ExecutionException, InterruptedException;
+    }
+
+    private static void await(String what, Condition condition) throws ExecutionException, InterruptedException {
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        while (!condition.holds()) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new IllegalStateException("waited for " + what + " for " + PATIENCE);
+            }
+            TimeUnit.MILLISECONDS.sleep(50);
+        }
+    }
+
+    @Override
+    public void deleteTopic() throws ExecutionException, InterruptedException {
+        admin.deleteTopics(List.of(topic)).all().get();
+    }
+
+    @Override
+    public void close() {
+        producer.close(Duration.ofSeconds(5));
+        admin.close(Duration.ofSeconds(5));
+    }
+}
