@@ -6,8 +6,10 @@ import static java.util.Objects.requireNonNull;
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Marks;
+import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.security.Operation;
@@ -242,6 +244,11 @@ public final class AppendSession {
     /** The present settings of the topic. Only after the session has opened. */
     public TopicSettings settings() {
         return requireNonNull(target).settings();
+    }
+
+    /** Passes on the marks once a majority has confirmed that this node leads. It works after a refusal too. */
+    public void confirmLeadership(Consumer<Result<Marks>> then) {
+        streams.api().tail(partition, ReadConsistency.LEADER, then);
     }
 
     /** Passes on the marks of the partition, if this node still leads it. */

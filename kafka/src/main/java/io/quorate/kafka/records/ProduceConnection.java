@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.records;
+
+import io.quorate.kafka.topics.Brokers;
+import io.quorate.kafka.topics.TopicIds;
+import io.quorate.kafka.wire.Connection;
+import io.quorate.kafka.wire.Request;
+import io.quorate.node.api.Budget;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.Topology;
+import io.quorate.node.door.stream.AppendSession;
+import io.quorate.node.door.stream.OpenStreams;
+import io.quorate.node.seam.EventLoop;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the Produce requests of one connection, with a {@link ProduceLane} for each partition. While a batch waits for
+ * a leader, for room or for its quota, the connection is not read. Event loop only.
+ */
+final class ProduceConnection {
+    /** Beyond this many lanes, each is closed as soon as its batches are answered. */
+    static final int MAX_KEPT_LANES = OpenStreams.MAX_LANES_PER_STREAM / 4;
+
+    private static final long ELECTION_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long UNUSED_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long NEW_TOPIC_MILLIS = 800;
+
+    /** A waiting batch notices a raised quota after this time at the latest. */
+    private static final long MAX_RETRY_MILLIS = 250;
+
+    private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
+
+    private final Connection connection;
+    private final EventLoop loop;
+    private final TopicIds ids;
+    private final Brokers brokers;
+    private final Budget lanesOfNode;
+    private final Map<TopicPartition, ProduceLane> lanes = new LinkedHashMap<>();
+    private final Set<ProduceLane> stalled = new LinkedHashSet<>();
+    private final ArrayDeque<ProduceAnswer> complete = new ArrayDeque<>();
+    private final Consumer<ProduceAnswer> onComplete = this::onComplete;
+    private final Runnable settle;
+    private boolean settleScheduled;
+
+    /** Ends the pause of the connection; null unless a lane is stalled. */
+    private @Nullable Runnable resume;
+
+    private EventLoop.@Nullable Timer retryTimer;
+    private EventLoop.@Nullable Timer unusedTimer;
+
+    /** The first and the latest time at which a partition had no leader, in the present election. */
+    private long leaderlessSinceNanos;
+
+    private long leaderlessNanos;
+
+    ProduceConnection(Connection connection, EventLoop loop, TopicIds ids, Brokers brokers, Budget lanesOfNode) {
+        this.connection = connection;
+        this.loop = loop;
+        this.ids = ids;
+        this.brokers = brokers;
+        this.lanesOfNode = lanesOfNode;
+        this.settle = () -> connection.guard(this::settle);
+        this.leaderlessNanos = nanoTime() - ELECTION_NANOS;
+        connection.onClose(this::close);
+    }
+
+    void serve(Request<ProduceRequestData> request) {
+        Optional<Topology> topology = connection.door().topology();
+        if (request.version() < ProduceAnswer.FIRST_VERSION_WITH_IDS || topology.isEmpty() || knowsIds(request)) {
+            append(request, topology.isPresent());
+            return;
+        }
+        Runnable resumeAfterLookUp = connection.pause();
+        topology.get()
+                .whenCurrent(
+                        NEW_TOPIC_MILLIS,
+                        current -> loop.execute(() -> {
+                            if (!connection.isClosed()) {
+                                connection.guard(() -> append(request, current));
+                                resumeAfterLookUp.run();
+                            }
+                        }));
+    }
+
+    private boolean knowsIds(Request<ProduceRequestData> request) {
+        for (TopicProduceData topic : request.body().topicData()) {
+            if (ids.topicOf(topic.topicId()).isEmpty()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** @param current whether an id that this node does not know belongs to no topic */
+    private void append(Request<ProduceRequestData> request, boolean current) {
+        ProduceAnswer answer = new ProduceAnswer(request, brokers, nanoTime(), onComplete);
+        boolean byId = request.version() >= ProduceAnswer.FIRST_VERSION_WITH_IDS;
+        Topology groupIds = byId ? connection.door().topology().orElse(null) : null;
+        for (TopicProduceData topic : request.body().topicData()) {
+            TopicProduceResponse results =
+                    new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
+            answer.response.responses().add(results);
+            Optional<String> name = byId ? ids.topicOf(topic.topicId()) : Optional.of(topic.name());
+            Optional<ProduceFailure> ofTopic = name.isEmpty()
+                    ? unknownId(current)
+                    : checkAcks(request.body().acks());
+            for (PartitionProduceData data : topic.partitionData()) {
+                PartitionProduceResponse result = new PartitionProduceResponse().setIndex(data.index());
+                results.partitionResponses().add(result);
+                ByteBuffer records = data.records() instanceof MemoryRecords some ? some.buffer() : NO_RECORDS;
+                Optional<ProduceFailure> failure = ofTopic.isPresent() ? ofTopic : ProducePayloads.check(records);
+                if (failure.isPresent()) {
+                    answer.fail(result, failure.get());
+                } else {
+                    long groupId = groupIds == null ? 0 : groupIds.groupIdOf(name.get(), data.index());
+                    answer.countUp();
+                    append(
+                            new TopicPartition(name.get(), data.index(), groupId),
+                            new ProduceBatch(ProducePayloads.take(records), answer, result));
+                }
+            }
+        }
+        answer.countDown();
+    }
+
+    private static Optional<ProduceFailure> unknownId(boolean current) {
+        return Optional.of(
+                current
+                        ? new ProduceFailure(Errors.UNKNOWN_TOPIC_ID, "no topic has this id")
+                        : new ProduceFailure(
+                                Errors.NOT_LEADER_OR_FOLLOWER,
+                                "this node does not know the topic's id, and cannot ask the metadata leader"));
+    }
+
+    private static Optional<ProduceFailure> checkAcks(short acks) {
+        return acks >= -1 && acks <= 1
+                ? Optional.empty()
+                : Optional.of(new ProduceFailure(
+                        Errors.INVALID_REQUIRED_ACKS, "acks is " + acks + ", but must be 0, 1 or -1 (all)"));
+    }
+
+    private void append(TopicPartition partition, ProduceBatch batch) {
+        ProduceLane lane = lanes.get(partition);
+        if (lane == null) {
+            lane = new ProduceLane(this, partition);
+            lanes.put(partition, lane);
+            lanesOfNode.take(1);
+            watchUnused();
+        }
+        lane.append(batch);
+        if (lane.isStalled()) {
+            stalled.add(lane);
+            resume = resume == null ? connection.pause() : resume;
+        }
+    }
+
+    // ---- for the lanes
+
+    long nanoTime() {
+        return loop.clock().nanoTime();
+    }
+
+    AppendSession openSession(ProduceLane lane) {
+        return connection
+                .door()
+                .openAppend(connection.caller().orElseThrow(), lane.partition, OptionalLong.empty(), lane);
+    }
+
+    /**
+     * Whether a batch may go on waiting for a leader. All requests share one second, because those that the client has
+     * sent meanwhile would otherwise wait one after the other.
+     */
+    boolean mayAwaitElection() {
+        long now = nanoTime();
+        if (now - leaderlessNanos >= ELECTION_NANOS) {
+            leaderlessSinceNanos = now;
+        }
+        leaderlessNanos = now;
+        return now - leaderlessSinceNanos < ELECTION_NANOS;
+    }
+
+    void retryAfter(long millis) {
+        if (retryTimer == null) {
+            retryTimer = loop.schedule(TimeUnit.MILLISECONDS.toNanos(Math.min(millis, MAX_RETRY_MILLIS)), () -> {
+                retryTimer = null;
+                stalled.forEach(ProduceLane::retry);
+                settleSoon();
+            });
+        }
+    }
+
+    void onProgress(ProduceLane lane) {
+        if (resume != null) {
+            settleSoon();
+        }
+        if (lane.isIdle() && (!lane.isWorthKeeping() || lanes.size() > MAX_KEPT_LANES || !lanesOfNode.admits(0))) {
+            remove(lane);
+        }
+    }
+
+    private void onComplete(ProduceAnswer answer) {
+        complete.add(answer);
+        settleSoon();
+    }
+
+    /** Results arrive while a replica applies its entries. An answer may start the next request, which must not. */
+    private void settleSoon() {
+        if (!settleScheduled) {
+            settleScheduled = true;
+            loop.execute(settle);
+        }
+    }
+
+    private void settle() {
+        settleScheduled = false;
+        if (connection.isClosed()) {
+            return;
+        }
+        if (!stalled.isEmpty()) {
+            stalled.forEach(ProduceLane::advance);
+            stalled.removeIf(lane -> !lane.isStalled());
+        }
+        while (!complete.isEmpty()) {
+            complete.remove().send();
+        }
+        Runnable paused = resume;
+        if (paused != null && stalled.isEmpty()) {
+            resume = null;
+            paused.run();
+        }
+    }
+
+    // ---- the end of lanes
+
+    private void watchUnused() {
+        if (unusedTimer == null && !lanes.isEmpty()) {
+            unusedTimer = loop.schedule(UNUSED_NANOS, this::removeUnused);
+        }
+    }
+
+    private void removeUnused() {
+        for (ProduceLane lane : List.copyOf(lanes.values())) {
+            if (!lane.used && lane.isIdle()) {
+                remove(lane);
+            }
+            lane.used = false;
+        }
+        unusedTimer = null;
+        watchUnused();
+    }
+
+    private void remove(ProduceLane lane) {
+        if (lanes.remove(lane.partition, lane)) {
+            lanesOfNode.giveBack(1);
+            lane.close();
+        }
+    }
+
+    private void close() {
+        List.copyOf(lanes.values()).forEach(this::remove);
+        stalled.clear();
+        complete.clear();
+        if (unusedTimer != null) {
+            unusedTimer.cancel();
+        }
+    }
+}

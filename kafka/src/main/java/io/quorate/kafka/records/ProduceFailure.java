@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.records;
+
+import io.quorate.kafka.wire.ErrorCodes;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Topology;
+import java.util.Map;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * The error that a producer gets for a batch.
+ *
+ * @param leader where to send the batch instead; {@link Topology.Leader#UNKNOWN} if there is no such hint
+ */
+record ProduceFailure(Errors error, String message, Topology.Leader leader) {
+    ProduceFailure(Errors error, String message) {
+        this(error, message, Topology.Leader.UNKNOWN);
+    }
+
+    static ProduceFailure of(Refusal refusal) {
+        Map<String, String> details = refusal.metadata();
+        Errors error =
+                switch (refusal.reason()) {
+                    case LEADERSHIP_LOST -> Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
+                    case NO_QUORUM -> Errors.NOT_ENOUGH_REPLICAS;
+                    case INVALID_ARGUMENT, FORBIDDEN -> Errors.INVALID_TOPIC_EXCEPTION;
+                    case TOPIC_RECREATED -> Errors.UNKNOWN_TOPIC_ID;
+                    case FEATURE_NOT_ENABLED -> Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT;
+                    // Unless the partition has forgotten producers, an earlier batch of this one is missing.
+                    case UNKNOWN_PRODUCER ->
+                        Boolean.parseBoolean(details.get("may_be_forgotten"))
+                                ? Errors.UNKNOWN_PRODUCER_ID
+                                : Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+                    default -> ErrorCodes.ofTopic(refusal);
+                };
+        String leaderId = details.get("leader_id");
+        String generation = details.get("generation");
+        return new ProduceFailure(
+                error,
+                refusal.message(),
+                leaderId == null || generation == null
+                        ? Topology.Leader.UNKNOWN
+                        : new Topology.Leader(Integer.parseInt(leaderId), Long.parseLong(generation)));
+    }
+
+    /** Whether clients send the batch again as it is. */
+    boolean isRetried() {
+        return isTransient()
+                || error == Errors.UNKNOWN_TOPIC_OR_PARTITION
+                || error == Errors.UNKNOWN_TOPIC_ID
+                || error == Errors.CORRUPT_MESSAGE;
+    }
+
+    /** Whether the partition may take a batch again a moment later. */
+    boolean isTransient() {
+        return switch (error) {
+            case NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND, REQUEST_TIMED_OUT ->
+                true;
+            default -> false;
+        };
+    }
+}

@@ -1,0 +1,278 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.records;
+
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.door.stream.AppendSession;
+import io.quorate.node.door.stream.IncomingBatch;
+import io.quorate.wire.BatchHeader;
+import java.util.ArrayDeque;
+import java.util.OptionalLong;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Appends the batches of one connection to one partition, in their order. A refusal ends a session, so the lane opens
+ * as many as it needs. Event loop only.
+ *
+ * <pre>
+ *     waiting ──► offered to the session ──► proposed ──► committed
+ *        ▲                │                      │
+ *        └─ no leader yet,┴──► error             └──► error: the outcome is unknown
+ *           no room, no quota
+ * </pre>
+ *
+ * <p>Only one batch is offered at a time. So no batch can overtake one that is refused or must wait. The partition
+ * usually proposes a batch before the offer returns.
+ */
+final class ProduceLane implements AppendSession.Outlet {
+    private static final long ELECTION_RETRY_MILLIS = 20;
+
+    private enum State {
+        CLOSED,
+        OPENING,
+        OPEN,
+
+        /** The session has the first waiting batch. */
+        OFFERED,
+
+        /** There is no session, and {@link #retry} opens the next one. */
+        RESTING,
+
+        /** There is no session, and the node checks that it has refused a sequence as the leader. */
+        CONFIRMING
+    }
+
+    final TopicPartition partition;
+
+    /** Whether a batch has come since the connection last looked for unused lanes. */
+    boolean used;
+
+    private final ProduceConnection connection;
+    private final ArrayDeque<ProduceBatch> waiting = new ArrayDeque<>(1);
+    private final ArrayDeque<ProduceBatch> proposed = new ArrayDeque<>(4);
+    private State state = State.CLOSED;
+
+    /** The latest session, which may have ended. */
+    private @Nullable AppendSession session;
+
+    private long generation;
+
+    /** The settings from which {@link #tellsAppendTime} was read. */
+    private @Nullable TopicSettings settings;
+
+    private boolean tellsAppendTime;
+
+    /** The latest failure, if the client will retry it. */
+    private @Nullable ProduceRetry awaited;
+
+    ProduceLane(ProduceConnection connection, TopicPartition partition) {
+        this.connection = connection;
+        this.partition = partition;
+    }
+
+    void append(ProduceBatch batch) {
+        used = true;
+        if (awaited != null && awaited.wouldBeOvertakenBy(batch.header(), connection.nanoTime())) {
+            batch.fail(awaited.failure());
+        } else {
+            waiting.add(batch);
+            advance();
+        }
+    }
+
+    /** Whether a batch is neither in the log nor refused. */
+    boolean isStalled() {
+        return !waiting.isEmpty();
+    }
+
+    boolean isIdle() {
+        return waiting.isEmpty() && proposed.isEmpty();
+    }
+
+    /** Whether the lane has a session or a failure that the next batch needs. */
+    boolean isWorthKeeping() {
+        return state == State.OPEN || awaited != null;
+    }
+
+    void retry() {
+        if (state == State.RESTING) {
+            state = State.CLOSED;
+        }
+    }
+
+    /** Offers the waiting batches. Never call it from a callback of the session. */
+    void advance() {
+        if (state == State.OPEN && !waiting.isEmpty()) {
+            session().refuseIfDeposed();
+        }
+        while (!waiting.isEmpty()) {
+            if (state == State.CLOSED) {
+                state = State.OPENING;
+                session = connection.openSession(this);
+            } else if (state == State.OPEN && session().wantsBatch()) {
+                offer();
+            } else {
+                return;
+            }
+        }
+    }
+
+    private void offer() {
+        state = State.OFFERED;
+        session().append(0, new IncomingBatch(waiting.element().payload(), OptionalLong.empty(), OptionalLong.empty()));
+    }
+
+    void close() {
+        if (session != null) {
+            session.cancel();
+        }
+        state = State.CLOSED;
+        waiting.clear();
+        proposed.clear();
+    }
+
+    private AppendSession session() {
+        return requireNonNull(session);
+    }
+
+    @Override
+    public void onOpened(AppendSession.Opened opened) {
+        state = State.OPEN;
+        generation = opened.generation();
+        connection.onProgress(this);
+    }
+
+    @Override
+    public void onProposed(long appendTimeMillis) {
+        ProduceBatch batch = waiting.remove();
+        proposed.add(batch);
+        state = State.OPEN;
+        awaited = null;
+        if (tellsAppendTime()) {
+            batch.result().setLogAppendTimeMs(appendTimeMillis);
+        }
+        connection.onProgress(this);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // The settings are replaced as a whole, and reading one parses its text.
+    private boolean tellsAppendTime() {
+        TopicSettings present = session().settings();
+        if (present != settings) {
+            settings = present;
+            tellsAppendTime =
+                    present.get(TopicSetting.MESSAGE_TIMESTAMP_TYPE) == TopicSetting.TimestampType.LOG_APPEND_TIME;
+        }
+        return tellsAppendTime;
+    }
+
+    @Override
+    public void onCommitted(AppendSession.Committed committed) {
+        if (committed.duplicate()) {
+            state = State.OPEN;
+            awaited = null;
+        }
+        ProduceBatch batch = committed.duplicate() ? waiting.remove() : proposed.remove();
+        batch.succeed(committed.baseOffset(), session().lowWatermark());
+        session().onResultsSent();
+        connection.onProgress(this);
+    }
+
+    @Override
+    public void onFinished() {
+        throw new IllegalStateException("a lane never drains its session");
+    }
+
+    @Override
+    public void onRefused(Refusal refusal, boolean retryable) {
+        boolean aboutBatch = state != State.OPEN;
+        state = State.CLOSED;
+        if (!proposed.isEmpty()) {
+            failAll(new ProduceFailure(Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND, refusal.message()));
+        } else if (aboutBatch) {
+            refuseFirst(refusal);
+        }
+        // Otherwise the session has lost its generation or its login, and the next one learns what holds now.
+        connection.onProgress(this);
+    }
+
+    private void refuseFirst(Refusal refusal) {
+        ProduceBatch batch = waiting.element();
+        Reason reason = refusal.reason();
+        if ((reason == Reason.NO_LEADER || reason == Reason.FEATURE_NOT_ENABLED) && connection.mayAwaitElection()) {
+            rest(ELECTION_RETRY_MILLIS);
+        } else if (reason == Reason.QUOTA_EXCEEDED
+                || (reason == Reason.OVERLOADED && !batch.answer().isOverdue(connection.nanoTime()))) {
+            rest(refusal.retryAfterMillis());
+        } else if (reason == Reason.OUT_OF_SEQUENCE || reason == Reason.UNKNOWN_PRODUCER) {
+            refuseSequence(batch, refusal);
+        } else if (reason == Reason.CORRUPT_BATCH) {
+            fail(new ProduceFailure(ProducePayloads.errorOfCorrupt(batch.payload()), refusal.message()));
+        } else if (reason == Reason.NO_QUORUM && awaited != null && !awaited.explainsGapBefore(batch.header())) {
+            // After NOT_ENOUGH_REPLICAS clients come back here. But the other nodes may have a leader without this one.
+            fail(new ProduceFailure(Errors.NOT_LEADER_OR_FOLLOWER, refusal.message()));
+        } else {
+            fail(ProduceFailure.of(refusal));
+        }
+    }
+
+    private void rest(long millis) {
+        state = State.RESTING;
+        connection.retryAfter(millis);
+    }
+
+    private void refuseSequence(ProduceBatch batch, Refusal refusal) {
+        BatchHeader header = batch.header();
+        long expected = Long.parseLong(refusal.metadata().getOrDefault("expected_sequence", "0"));
+        if (header.widenedNear(expected).baseSequence() + header.recordCount() <= expected) {
+            fail(new ProduceFailure(Errors.DUPLICATE_SEQUENCE_NUMBER, refusal.message()));
+        } else if (awaited != null && awaited.explainsGapBefore(header)) {
+            fail(awaited.failure());
+        } else {
+            confirmGap(batch, refusal);
+        }
+    }
+
+    /** A deposed leader lacks the batches that its successor took. Clients take a gap for the truth, so it must be. */
+    private void confirmGap(ProduceBatch batch, Refusal gap) {
+        state = State.CONFIRMING;
+        session().confirmLeadership(result -> {
+            if (state == State.CONFIRMING) {
+                state = State.CLOSED;
+                result.ifOkOrElse(
+                        marks -> {
+                            if (marks.generation() == generation) {
+                                batch.result().setLogStartOffset(marks.lowWatermark());
+                                fail(ProduceFailure.of(gap));
+                            }
+                        },
+                        this::refuseFirst);
+                connection.onProgress(this);
+            }
+        });
+    }
+
+    /** Fails the first waiting batch. If the client will send it again, the batches behind it must follow it. */
+    private void fail(ProduceFailure failure) {
+        if (failure.isRetried()) {
+            failAll(failure);
+        } else {
+            awaited = null;
+            waiting.remove().fail(failure);
+        }
+    }
+
+    private void failAll(ProduceFailure failure) {
+        proposed.addAll(waiting);
+        waiting.clear();
+        awaited = new ProduceRetry(failure, proposed.getLast().header(), connection.nanoTime());
+        while (!proposed.isEmpty()) {
+            proposed.remove().fail(failure);
+        }
+    }
+}

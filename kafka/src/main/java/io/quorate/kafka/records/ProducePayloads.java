@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.records;
+
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchHeader;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Turns the records of a Produce request into a batch of version 2, which has Kafka's layout after its first 16 bytes
+ * (docs/reference/record-batch.md). The partition verifies the checksum and the other fields.
+ */
+final class ProducePayloads {
+    private static final int LENGTH_AT = 8;
+    private static final int LEADER_EPOCH_AT = 12;
+    private static final int MAGIC_AT = 16;
+    private static final int CRC_AT = 17;
+    private static final int ATTRIBUTES_AT = 21;
+    private static final int HEADER_BYTES = 61;
+    private static final int TRANSACTIONAL = 0x10;
+    private static final int CONTROL = 0x20;
+
+    /** Room for the other fields of a request with one batch. */
+    private static final int MAX_ENVELOPE_BYTES = 1 << 10;
+
+    private ProducePayloads() {}
+
+    /** Empty if the records are one batch of a kind that Quorate stores. */
+    static Optional<ProduceFailure> check(ByteBuffer records) {
+        int at = records.position();
+        int size = records.remaining();
+        if (size == 0) {
+            return invalid("the partition has no records in this request; send one batch");
+        }
+        if (size > MAGIC_AT && records.get(at + MAGIC_AT) != 2) {
+            return invalid("the records have the message format (magic) " + records.get(at + MAGIC_AT)
+                    + ", but only 2 is supported; set the client to Kafka 2.1 or newer");
+        }
+        if (size < HEADER_BYTES) {
+            return corrupt("the records have " + size + " bytes, but the header of a batch takes " + HEADER_BYTES);
+        }
+        long declared = (long) LEADER_EPOCH_AT + records.getInt(at + LENGTH_AT);
+        if (declared > size || declared < HEADER_BYTES) {
+            return corrupt("the batch says that it has " + declared + " bytes, but there are " + size);
+        }
+        if (declared < size) {
+            return invalid(
+                    (size - declared) + " bytes follow the first batch; send one batch per partition and request");
+        }
+        short attributes = records.getShort(at + ATTRIBUTES_AT);
+        if ((attributes & CONTROL) != 0) {
+            return invalid("clients may not write control batches");
+        }
+        return (attributes & TRANSACTIONAL) == 0
+                ? Optional.empty()
+                : invalid("the batch is transactional, but Quorate has no transactions; remove transactional.id");
+    }
+
+    /**
+     * Overwrites the base offset and the leader epoch of checked records. A batch keeps its whole array alive in the
+     * log's tail, where only its own size counts. So it stays in its frame only if it nearly fills the frame.
+     */
+    static Payload take(ByteBuffer records) {
+        int at = records.position();
+        int size = records.remaining();
+        records.putInt(at, size)
+                .putInt(at + Integer.BYTES, BatchHeader.VERSION_2 << 24)
+                .putInt(at + LEADER_EPOCH_AT, 0);
+        byte[] frame = records.array();
+        int from = records.arrayOffset() + at;
+        return frame.length - size <= Math.min(size, MAX_ENVELOPE_BYTES)
+                ? Payload.wrap(frame, from, size)
+                : Payload.wrap(Arrays.copyOfRange(frame, from, from + size));
+    }
+
+    /** The error for a batch that the partition calls corrupt. A retry helps only if it was damaged on its way. */
+    static Errors errorOfCorrupt(Payload batch) {
+        ByteBuffer bytes = batch.asReadOnlyBuffer();
+        CRC32C crc = new CRC32C();
+        crc.update(batch.array(), batch.arrayOffset() + ATTRIBUTES_AT, batch.size() - ATTRIBUTES_AT);
+        return (int) crc.getValue() == bytes.getInt(CRC_AT) ? Errors.INVALID_RECORD : Errors.CORRUPT_MESSAGE;
+    }
+
+    private static Optional<ProduceFailure> invalid(String message) {
+        return Optional.of(new ProduceFailure(Errors.INVALID_RECORD, message));
+    }
+
+    private static Optional<ProduceFailure> corrupt(String message) {
+        return Optional.of(new ProduceFailure(Errors.CORRUPT_MESSAGE, message));
+    }
+}
