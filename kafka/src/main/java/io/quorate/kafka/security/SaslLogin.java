@@ -37,14 +37,13 @@ final class SaslLogin {
     /** Clients in JavaScript set a timer by the lifetime, and their timers overflow after 24 days. */
     private static final long MAX_LIFETIME_MILLIS = TimeUnit.DAYS.toMillis(1);
 
-    /** Takes the outcome of one message. */
-    private interface Reply {
-        /** @param message the server's, which may be empty */
-        void send(String message);
-
-        /** The connection is closed afterwards. */
-        default void refuse(Refusal refusal) {}
-    }
+    /**
+     * Takes the outcome of one message.
+     *
+     * @param send gets the server's message, which may be empty
+     * @param refuse tells the client why its connection is about to end
+     */
+    private record Reply(Consumer<String> send, Consumer<Refusal> refuse) {}
 
     private final Connection connection;
     private final EventLoop loop;
@@ -96,33 +95,31 @@ final class SaslLogin {
             auditThenClose(why, () -> request.answer(failure(Errors.ILLEGAL_SASL_STATE, why)));
             return;
         }
-        step(request.body().authBytes(), new Reply() {
-            @Override
-            public void send(String message) {
-                request.answer(new SaslAuthenticateResponseData()
-                        .setErrorMessage(null)
-                        .setAuthBytes(message.getBytes(UTF_8))
-                        .setSessionLifetimeMs(request.version() > 0 && mechanism.isEmpty() ? lifetimeMillis() : 0));
-            }
-
-            @Override
-            public void refuse(Refusal refusal) {
-                request.answer(failure(Errors.SASL_AUTHENTICATION_FAILED, refusal.message()));
-            }
-        });
+        step(
+                request.body().authBytes(),
+                new Reply(
+                        message -> request.answer(new SaslAuthenticateResponseData()
+                                .setErrorMessage(null)
+                                .setAuthBytes(message.getBytes(UTF_8))
+                                .setSessionLifetimeMs(
+                                        request.version() > 0 && mechanism.isEmpty() ? lifetimeMillis() : 0)),
+                        refusal -> request.answer(failure(Errors.SASL_AUTHENTICATION_FAILED, refusal.message()))));
     }
 
     private static SaslAuthenticateResponseData failure(Errors error, String why) {
         return new SaslAuthenticateResponseData().setErrorCode(error.code()).setErrorMessage(why);
     }
 
+    /** A bare frame has no place for an error. */
     private void readBareMessage() {
-        connection.readBareFrame(frame -> step(frame, message -> {
-            if (mechanism.isPresent()) {
-                readBareMessage();
-            }
-            connection.sendBareFrame(message.getBytes(UTF_8));
-        }));
+        connection.readBareFrame(frame -> step(frame, new Reply(this::sendBareMessage, refusal -> {})));
+    }
+
+    private void sendBareMessage(String message) {
+        if (mechanism.isPresent()) {
+            readBareMessage();
+        }
+        connection.sendBareFrame(message.getBytes(UTF_8));
     }
 
     private void step(byte[] bytes, Reply reply) {
@@ -147,11 +144,12 @@ final class SaslLogin {
                         paused(result -> result.ifOkOrElse(
                                 begun -> {
                                     exchange = Optional.of(begun);
-                                    reply.send(begun.serverFirst());
+                                    reply.send().accept(begun.serverFirst());
                                 },
                                 refusal -> {
                                     if (refusal.reason() == Reason.UNAUTHENTICATED) {
-                                        auditThenClose(refusal.message(), () -> reply.refuse(refusal));
+                                        auditThenClose(refusal.message(), () -> reply.refuse()
+                                                .accept(refusal));
                                     } else {
                                         fail(refusal, reply);
                                     }
@@ -174,7 +172,7 @@ final class SaslLogin {
         Optional<String> last = exchange.isPresent() ? exchange.get().serverFinal() : Optional.of("");
         mechanism = Optional.empty();
         exchange = Optional.empty();
-        last.ifPresentOrElse(reply::send, () -> fail(Stranger.REJECTED, reply));
+        last.ifPresentOrElse(reply.send(), () -> fail(Stranger.REJECTED, reply));
     }
 
     /** Returns 0 for a login that does not expire. */
@@ -192,7 +190,7 @@ final class SaslLogin {
     private void fail(Refusal refusal, Reply reply) {
         closeSoon(refusal.message());
         if (refusal.reason() == Reason.UNAUTHENTICATED || refusal.reason() == Reason.FEATURE_NOT_ENABLED) {
-            reply.refuse(refusal);
+            reply.refuse().accept(refusal);
         }
     }
 
