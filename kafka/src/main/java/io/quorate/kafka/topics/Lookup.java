@@ -22,7 +22,7 @@ record Lookup(Request<?> request, Grant grant, Topology topology, EventLoop loop
     private static final long UNKNOWN_TOPIC_MILLIS = 800;
 
     /** The wait for the registry if the answer is better a little old than late. */
-    private static final long KNOWN_TOPICS_MILLIS = 100;
+    private static final long KNOWN_TOPICS_MILLIS = 250;
 
     private static final long MIN_PAUSE_MILLIS = 10;
     private static final int TRIES_WHILE_STARTING = 10;
