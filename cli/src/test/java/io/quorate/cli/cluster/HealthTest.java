@@ -289,6 +289,17 @@ class HealthTest {
     }
 
     @Test
+    @DisplayName("have a node's Kafka address if any node knows it")
+    void kafkaAddress() {
+        DescribeClusterResponse.Builder second = answer(2, Set.of(1, 2), 2, 4, 10).toBuilder();
+        second.getNodesBuilder(2).setKafkaAddress("k:3");
+
+        ClusterSnapshot cluster = ClusterSnapshot.of(List.of(answer(1, Set.of(1, 2), 2, 4, 10), second.build()));
+
+        assertEquals("k:3", NodeText.json(cluster.node(3).orElseThrow()).get("kafkaAddress"));
+    }
+
+    @Test
     @DisplayName("have these fields as JSON")
     void json() {
         ClusterSnapshot cluster =

@@ -110,6 +110,10 @@ final class Metadata {
         }
 
         void begin() {
+            if (asked.isEmpty() && !wantsAll) {
+                send(List.of());
+                return;
+            }
             boolean lacksTopic = asked.stream()
                     .anyMatch(
                             topic -> topic.isById() ? ids.topicOf(topic.id()).isEmpty() : !lookup.knows(topic.name()));
