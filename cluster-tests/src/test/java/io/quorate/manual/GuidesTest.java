@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the code blocks of all pages for users on one cluster. A block that cannot run here has {@code <!-- not run: the reason
  * -->} in the line above it.
  */
+@Tag("guides")
 @DisplayName("The guides")
 @EnabledOnOs(OS.LINUX)
 @Timeout(600)
@@ -96,7 +97,6 @@ class GuidesTest {
     }
 
     @TestFactory
-    @Tag("guides")
     @DisplayName("have commands and programs that do what the text says")
     Stream<DynamicContainer> guides() {
         // The README comes last, because it leaves a node dead.
