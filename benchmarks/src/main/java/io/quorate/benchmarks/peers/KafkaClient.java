@@ -128,8 +128,8 @@ final class KafkaClient implements Contender.Client {
      */
     double failoverMillis(Trial cluster, Duration length) throws ExecutionException, InterruptedException {
         try (KafkaProducer<byte[], byte[]> plain = producer(Map.of("bootstrap.servers", bootstrap))) {
-            Load load = new Load((record, done) ->
-                    plain.send(new ProducerRecord<>(topic, 0, null, record), (result, failure) -> done.accept(failure)));
+            Load load = new Load((record, done) -> plain.send(
+                    new ProducerRecord<>(topic, 0, null, record), (result, failure) -> done.accept(failure)));
             load.latenciesMillis(length);
             int leader = leader();
             cluster.kill(leader);

@@ -123,10 +123,11 @@ public final class PartitionComparison {
     }
 
     static List<String> rows(Workload workload, List<List<Map<String, Double>>> logs) {
-        String format = switch (workload.pace()) {
-            case STEADY, SINGLE -> "%,.2f";
-            case FULL, READ, FAILOVER -> "%,.0f";
-        };
+        String format =
+                switch (workload.pace()) {
+                    case STEADY, SINGLE -> "%,.2f";
+                    case FULL, READ, FAILOVER -> "%,.0f";
+                };
         return logs.stream()
                 .flatMap(List::stream)
                 .flatMap(round -> round.keySet().stream())
@@ -184,7 +185,9 @@ public final class PartitionComparison {
             long recordsBefore = workload.records(load, client);
             Map<String, Double> figures = new TreeMap<>(run(turn));
             double cpuMicros = 1e6 * (CodecTrial.cpuSeconds(cluster.processes()) - cpuBefore);
-            figures.put("CPU of the nodes, microseconds per record", cpuMicros / (workload.records(load, client) - recordsBefore));
+            figures.put(
+                    "CPU of the nodes, microseconds per record",
+                    cpuMicros / (workload.records(load, client) - recordsBefore));
             return figures;
         }
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.benchmarks.peers;
 
-import java.util.concurrent.ExecutionException;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 
 /** A load of records of 1 KiB on a topic with this many partitions. */
 record Workload(Pace pace, int partitions) {
