@@ -12,13 +12,29 @@ import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Serves FindCoordinator. The node creates the groups' topic for the first request, and waits for an election. */
-record FindCoordinator(Brokers brokers) {
+final class FindCoordinator {
+    private static final Logger LOG = LoggerFactory.getLogger(FindCoordinator.class);
     private static final byte GROUP = 0;
+    private static final byte TRANSACTION = 1;
+    private static final int NEWEST_OF_KAFKAJS = 2;
+    private static final long WARNING_INTERVAL_MILLIS = 60_000;
+
+    private static final String NO_TRANSACTIONS = "Quorate has no transactions, so no user may begin one; remove"
+            + " transactional.id from the producer (idempotence works), or let the application process at least once";
 
     /** From this version on, a request has several keys. */
     private static final int BATCHES = 4;
+
+    private final Brokers brokers;
+    private long nextWarningMillis;
+
+    FindCoordinator(Brokers brokers) {
+        this.brokers = brokers;
+    }
 
     void serve(Request<FindCoordinatorRequestData> request) {
         FindCoordinatorRequestData body = request.body();
@@ -32,6 +48,10 @@ record FindCoordinator(Brokers brokers) {
     }
 
     private void find(Request<FindCoordinatorRequestData> request, String key, Consumer<Coordinator> done) {
+        if (request.body().keyType() == TRANSACTION) {
+            done.accept(refuseTransactions(request, key));
+            return;
+        }
         if (request.body().keyType() != GROUP) {
             done.accept(refused(key, Errors.INVALID_REQUEST, "Quorate has coordinators only for consumer groups"));
             return;
@@ -42,6 +62,25 @@ record FindCoordinator(Brokers brokers) {
                 result -> result.ifOkOrElse(
                         location -> done.accept(at(key, location.nodeId())),
                         refusal -> done.accept(refused(key, refusal))));
+    }
+
+    /**
+     * librdkafka retries all errors but these two. Java shows the text only with the cluster's error. KafkaJS, which
+     * asks in an older version, shows only an error's name, so the log has the text too.
+     */
+    private Coordinator refuseTransactions(Request<?> request, String key) {
+        long nowMillis = request.connection().door().timeMillis();
+        if (nowMillis >= nextWarningMillis) {
+            nextWarningMillis = nowMillis + WARNING_INTERVAL_MILLIS;
+            LOG.warn(
+                    "the Kafka client at {} is refused: {}",
+                    request.connection().origin().connection(),
+                    NO_TRANSACTIONS);
+        }
+        Errors error = request.version() <= NEWEST_OF_KAFKAJS
+                ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+                : Errors.CLUSTER_AUTHORIZATION_FAILED;
+        return refused(key, error, NO_TRANSACTIONS);
     }
 
     private Coordinator at(String group, int nodeId) {
