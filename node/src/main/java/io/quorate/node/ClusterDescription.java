@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
+import io.quorate.logstore.SegmentInfo;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.NodeWarnings;
@@ -27,6 +28,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -149,6 +151,14 @@ final class ClusterDescription {
                 : Optional.of("Kafka's clients cannot use the partitions and groups that are led by node "
                         + String.join(" or ", without)
                         + ", where the Kafka port is closed; set kafka.listen on every node");
+    }
+
+    OptionalLong logBytes(long groupId) {
+        return replicas.replica(groupId).filter(replica -> replica.isRunning() && !replica.isBeingReplaced()).stream()
+                .mapToLong(replica -> replica.store().segments().stream()
+                        .mapToLong(SegmentInfo::bytes)
+                        .sum())
+                .findFirst();
     }
 
     private String peerAddress(NodeId node) {

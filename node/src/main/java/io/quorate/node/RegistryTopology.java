@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
+import io.quorate.node.api.ClusterSettings;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
@@ -13,6 +14,7 @@ import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /** Answers look-ups from the registry and from the reports of the peers. Event loop only. */
@@ -63,10 +65,29 @@ record RegistryTopology(MetadataService metadata, Peers peers, ClusterDescriptio
 
     @Override
     public Optional<Refusal> whyNotGrown(String topic, int partitions) {
+        return whyNotAltered(topic, TopicSettings.Change.NONE, partitions);
+    }
+
+    @Override
+    public Optional<Refusal> whyNotSet(String topic, TopicSettings.Change settings) {
+        return whyNotAltered(topic, settings, 0);
+    }
+
+    private Optional<Refusal> whyNotAltered(String topic, TopicSettings.Change settings, int partitions) {
         Optional<TopicState> found = metadata.registry().topic(topic);
         return found.isEmpty()
                 ? Optional.of(PartitionRefusals.unknownTopic(topic))
-                : metadata.whyNotAltered(found.get(), TopicSettings.Change.NONE, partitions, 0);
+                : metadata.whyNotAltered(found.get(), settings, partitions, 0);
+    }
+
+    @Override
+    public ClusterSettings settings() {
+        return metadata.settings();
+    }
+
+    @Override
+    public OptionalLong logBytes(long groupId) {
+        return description.logBytes(groupId);
     }
 
     @Override

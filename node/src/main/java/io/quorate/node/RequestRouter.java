@@ -33,6 +33,7 @@ import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.replication.hosting.HostedReplica;
+import io.quorate.node.replication.hosting.LeaderBalancer;
 import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.replication.partition.PartitionReplica;
@@ -227,7 +228,14 @@ final class RequestRouter implements NodeApi {
 
     @Override
     public void changeCluster(ClusterChange change, Consumer<Result<ClusterChange.Accepted>> answer) {
-        change(answer, () -> metadata.change(change, result -> tell(answer, result)));
+        if (change instanceof ClusterChange.ElectLeader elect) {
+            answer.accept(guarded(() -> withReplica(elect.partition(), replica -> metadata.registry()
+                    .findPartition(elect.partition())
+                    .flatMap(state -> LeaderBalancer.handOverNow(
+                            replica.replica(), state.replicas().get(0))))));
+        } else {
+            change(answer, () -> metadata.change(change, result -> tell(answer, result)));
+        }
     }
 
     @Override

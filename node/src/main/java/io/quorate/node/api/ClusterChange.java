@@ -2,6 +2,7 @@
 package io.quorate.node.api;
 
 import java.util.List;
+import java.util.Map;
 
 /** An operator's request to change nodes or placements.  */
 public sealed interface ClusterChange {
@@ -13,7 +14,9 @@ public sealed interface ClusterChange {
         READMIT_NODE,
         REPLACE_NODE,
         MOVE_PARTITION,
-        REBALANCE
+        REBALANCE,
+        ALTER_SETTINGS,
+        ELECT_LEADER
     }
 
     Kind kind();
@@ -89,6 +92,27 @@ public sealed interface ClusterChange {
         @Override
         public Kind kind() {
             return Kind.REBALANCE;
+        }
+    }
+
+    /**
+     * Changes {@link ClusterSettings}.
+     *
+     * @param texts by name, as the user wrote them; an empty one restores the default
+     * @param dryRun whether to only check them
+     */
+    record AlterSettings(Map<String, String> texts, boolean dryRun) implements ClusterChange {
+        @Override
+        public Kind kind() {
+            return Kind.ALTER_SETTINGS;
+        }
+    }
+
+    /** Hands a partition to its preferred leader now. The partition's leader does that, not the metadata leader. */
+    record ElectLeader(TopicPartition partition) implements ClusterChange {
+        @Override
+        public Kind kind() {
+            return Kind.ELECT_LEADER;
         }
     }
 

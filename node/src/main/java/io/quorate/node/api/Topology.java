@@ -3,6 +3,7 @@ package io.quorate.node.api;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
@@ -44,6 +45,14 @@ public interface Topology {
 
     /** Checks that the topic may grow to this number of partitions, and changes nothing. */
     Optional<Refusal> whyNotGrown(String topic, int partitions);
+
+    /** Checks a change of a topic's settings, and changes nothing. */
+    Optional<Refusal> whyNotSet(String topic, TopicSettings.Change settings);
+
+    ClusterSettings settings();
+
+    /** Returns the size of the log that this node has of a partition; empty if it has none, or cannot use it now. */
+    OptionalLong logBytes(long groupId);
 
     /**
      * Waits until this node has every change that any node acknowledged before this call.

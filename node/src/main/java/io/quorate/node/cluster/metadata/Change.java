@@ -5,6 +5,7 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
+import java.util.Map;
 
 /** A change to the registry. Each change is one entry in the log of the metadata group. */
 public sealed interface Change {
@@ -21,7 +22,8 @@ public sealed interface Change {
         ACCESS,
         CREATE_TOPIC,
         DELETE_TOPIC,
-        ALTER_TOPIC
+        ALTER_TOPIC,
+        ALTER_SETTINGS
     }
 
     Kind kind();
@@ -112,6 +114,14 @@ public sealed interface Change {
         @Override
         public Kind kind() {
             return Kind.RAISE_FEATURE_LEVEL;
+        }
+    }
+
+    /** @param values the cluster's new settings by name; an empty value restores the default */
+    record AlterSettings(Map<String, String> values) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.ALTER_SETTINGS;
         }
     }
 

@@ -5,6 +5,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.internal.v1.AddNodeCommand;
 import io.quorate.internal.v1.AdmitNodeCommand;
+import io.quorate.internal.v1.AlterSettingsCommand;
 import io.quorate.internal.v1.AlterTopicCommand;
 import io.quorate.internal.v1.AnsweredRequest;
 import io.quorate.internal.v1.ChangeNodeStateCommand;
@@ -15,6 +16,7 @@ import io.quorate.internal.v1.MovePartitionCommand;
 import io.quorate.internal.v1.RaiseFeatureLevelCommand;
 import io.quorate.internal.v1.SettlePartitionCommand;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.SettingsCodec;
 import io.quorate.node.cluster.security.AccessCodec;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.raft.log.NodeId;
@@ -89,6 +91,9 @@ public final class MetadataCodec {
                 command.setRaiseFeatureLevel(
                         RaiseFeatureLevelCommand.newBuilder().setLevel(((Change.RaiseFeatureLevel) change).level()));
             case ACCESS -> command.setAccess(AccessCodec.encode(((Change.Access) change).change()));
+            case ALTER_SETTINGS ->
+                command.setAlterSettings(AlterSettingsCommand.newBuilder()
+                        .addAllSettings(SettingsCodec.encode(((Change.AlterSettings) change).values())));
             case CREATE_TOPIC -> command.setCreateTopic(creation((Change.CreateTopic) change));
             case ALTER_TOPIC -> command.setAlterTopic(alteration((Change.AlterTopic) change));
             case DELETE_TOPIC -> {
@@ -178,6 +183,9 @@ public final class MetadataCodec {
                         command.getSettlePartition().getPlacement());
             case RAISE_FEATURE_LEVEL ->
                 new Change.RaiseFeatureLevel(command.getRaiseFeatureLevel().getLevel());
+            case ALTER_SETTINGS ->
+                new Change.AlterSettings(
+                        SettingsCodec.decode(command.getAlterSettings().getSettingsList()));
             case ACCESS -> new Change.Access(AccessCodec.decode(command.getAccess()));
             case CREATE_TOPIC ->
                 new Change.CreateTopic(

@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.metadata;
 
 import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.ClusterSettings;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Refusal;
@@ -116,14 +117,20 @@ public final class MetadataService implements ReplicaListener {
         snapshot.ifPresent(machine::restore);
         this.replica = newReplica.apply(machine, this);
         this.reconciler = new ClusterReconciler(machine, replica, peers, asking, this::propose);
-        this.operators = new OperatorChanges(machine, reconciler, asking, this::propose);
+        this.features = new FeatureGate(machine, peers);
+        this.operators = new OperatorChanges(machine, reconciler, features, asking, this::propose);
         this.catchUp = new CatchUp(replica, loop);
         this.accessConditions = new AccessConditions(machine, replica, peers);
-        this.features = new FeatureGate(machine, peers);
     }
 
     public MetadataStateMachine registry() {
         return machine;
+    }
+
+    public ClusterSettings settings() {
+        return new ClusterSettings(
+                machine.settings(),
+                MetadataLimits.defaultReplicationFactor(reconciler.holders().size()));
     }
 
     public Replica replica() {
@@ -329,6 +336,7 @@ public final class MetadataService implements ReplicaListener {
                 : machine.tooManyPartitions(before, added);
         int copies = replicationFactor != 0 ? replicationFactor : topic.replicationFactor();
         return wrongCount
+                .or(() -> checkMaxBatchBytes(settings))
                 .or(() -> features.whyNotKnown(settings))
                 .or(() -> replicationFactor == 0
                         ? Optional.empty()

@@ -55,6 +55,9 @@ public final class MetadataStateMachine implements StateMachine {
     /** The results of {@link #onlyCopiesOn} since the topics last changed. */
     private final SortedMap<NodeId, List<String>> onlyCopies = new TreeMap<>();
 
+    /** Replaced as a whole, so a snapshot needs no copy. */
+    private Map<String, String> settings = Map.of();
+
     private long nextGroupId = 1;
     private int partitions;
 
@@ -75,6 +78,11 @@ public final class MetadataStateMachine implements StateMachine {
     /** Returns the users and their rights. A snapshot replaces the object. */
     public AccessState access() {
         return access;
+    }
+
+    /** Returns the settings of the cluster that were set, by name. */
+    public Map<String, String> settings() {
+        return Collections.unmodifiableMap(settings);
     }
 
     /** Returns a live view of the features that are on. */
@@ -219,7 +227,8 @@ public final class MetadataStateMachine implements StateMachine {
         List<TopicState> allTopics = List.copyOf(topics.values());
         AccessState.Image image = access.image();
         Map<String, String> allAnswers = new LinkedHashMap<>(answers);
-        return () -> RegistryCodec.encode(next, level, allNodes, allTopics, image, allAnswers);
+        Map<String, String> allSettings = settings;
+        return () -> RegistryCodec.encode(next, level, allNodes, allTopics, image, allAnswers, allSettings);
     }
 
     @Override
@@ -230,6 +239,7 @@ public final class MetadataStateMachine implements StateMachine {
         featureLevel.restore(registry.featureLevel());
         access = registry.access();
         answers = registry.answers();
+        settings = registry.settings();
         topics.clear();
         onlyCopies.clear();
         before.forEach(index::remove);
@@ -262,6 +272,7 @@ public final class MetadataStateMachine implements StateMachine {
             case SETTLE_PARTITION -> settle((Change.SettlePartition) change);
             case RAISE_FEATURE_LEVEL -> featureLevel.raise((Change.RaiseFeatureLevel) change);
             case ACCESS -> changeAccess(((Change.Access) change).change());
+            case ALTER_SETTINGS -> alterSettings((Change.AlterSettings) change);
             case CREATE_TOPIC -> create((Change.CreateTopic) change);
             case ALTER_TOPIC -> alter((Change.AlterTopic) change);
             case DELETE_TOPIC -> delete((Change.DeleteTopic) change);
@@ -281,6 +292,14 @@ public final class MetadataStateMachine implements StateMachine {
             }
         }
         return outcome;
+    }
+
+    private Outcome alterSettings(Change.AlterSettings change) {
+        Map<String, String> all = new TreeMap<>(settings);
+        all.putAll(change.values());
+        all.values().removeIf(String::isEmpty);
+        settings = all;
+        return new Outcome.SettingsChanged();
     }
 
     private Outcome changeState(Change.ChangeNodeState change) {

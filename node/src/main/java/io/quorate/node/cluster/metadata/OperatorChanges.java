@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.metadata;
 
 import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.ClusterSettings;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -13,6 +14,7 @@ import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -43,6 +45,7 @@ final class OperatorChanges {
 
     private final MetadataStateMachine registry;
     private final ClusterReconciler reconciler;
+    private final FeatureGate features;
     private final Function<NodeId, Optional<Long>> asking;
     private final ClusterReconciler.Proposer proposer;
 
@@ -56,10 +59,12 @@ final class OperatorChanges {
     OperatorChanges(
             MetadataStateMachine registry,
             ClusterReconciler reconciler,
+            FeatureGate features,
             Function<NodeId, Optional<Long>> asking,
             ClusterReconciler.Proposer proposer) {
         this.registry = registry;
         this.reconciler = reconciler;
+        this.features = features;
         this.asking = asking;
         this.proposer = proposer;
     }
@@ -82,6 +87,12 @@ final class OperatorChanges {
             }
             case MOVE_PARTITION -> () -> move((ClusterChange.MovePartition) change, request);
             case REBALANCE -> () -> rebalance((ClusterChange.Rebalance) change, request);
+            case ALTER_SETTINGS -> {
+                ClusterChange.AlterSettings alter = (ClusterChange.AlterSettings) change;
+                yield () -> ClusterSettings.parse(alter.texts())
+                        .ifOkOrElse(values -> alterSettings(values, alter.dryRun(), request), request::refuse);
+            }
+            case ELECT_LEADER -> throw new IllegalArgumentException("only the partition's leader can serve " + change);
         };
     }
 
@@ -285,6 +296,22 @@ final class OperatorChanges {
                                     accepted -> request.accept(accepted.message()),
                                     refusal -> request.refuse(
                                             refusal.with("topic", move.topic()).with("partition", move.partition())))));
+        }
+    }
+
+    private void alterSettings(Map<String, String> values, boolean dryRun, Request request) {
+        String copies = values.getOrDefault(ClusterSettings.REPLICATION_FACTOR.name(), "");
+        Optional<Refusal> refusal = features.whyNotOn(Feature.TOPIC_SETTINGS, "settings of the cluster")
+                .or(() -> copies.isEmpty()
+                        ? Optional.empty()
+                        : EnoughNodes.forRequest(
+                                Integer.parseInt(copies), reconciler.holders().size()));
+        if (refusal.isPresent()) {
+            request.refuse(refusal.get());
+        } else if (dryRun) {
+            request.accept("the settings are valid");
+        } else {
+            propose(new Change.AlterSettings(values), "the settings are changed", request);
         }
     }
 

@@ -11,6 +11,8 @@ public sealed interface Outcome {
 
     record NodeChanged(NodeRecord node) implements Outcome {}
 
+    record SettingsChanged() implements Outcome {}
+
     /** @param level the feature level after the change */
     record FeaturesOn(int level) implements Outcome {}
 

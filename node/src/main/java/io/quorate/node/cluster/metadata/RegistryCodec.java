@@ -51,7 +51,8 @@ final class RegistryCodec {
             List<NodeRecord> nodes,
             List<TopicState> topics,
             AccessState access,
-            Map<String, String> answers) {}
+            Map<String, String> answers,
+            Map<String, String> settings) {}
 
     /** A setting that has a field of its own, which every release reads. */
     private record OwnField(String name, TopicSetting<Long> setting) {}
@@ -69,11 +70,13 @@ final class RegistryCodec {
             Collection<NodeRecord> nodes,
             Collection<TopicState> topics,
             AccessState.Image access,
-            Map<String, String> answers) {
+            Map<String, String> answers,
+            Map<String, String> settings) {
         MetadataState.Builder state = MetadataState.newBuilder()
                 .setVersion(featureLevel == 0 ? VERSION : VERSION_WITH_LEVEL)
                 .setFeatureLevel(featureLevel)
-                .setNextGroupId(nextGroupId);
+                .setNextGroupId(nextGroupId)
+                .addAllSettings(SettingsCodec.encode(settings));
         if (access.revision() > 0) {
             state.setVersion(VERSION_WITH_ACCESS).setAccess(AccessCodec.encode(access));
         }
@@ -153,7 +156,14 @@ final class RegistryCodec {
                 state.hasAccess() ? new AccessState(AccessCodec.decode(state.getAccess())) : new AccessState();
         Map<String, String> answers = new LinkedHashMap<>();
         state.getRequestsList().forEach(request -> answers.put(request.getKey(), request.getAnswer()));
-        return new Registry(state.getNextGroupId(), state.getFeatureLevel(), nodes, topics, access, answers);
+        return new Registry(
+                state.getNextGroupId(),
+                state.getFeatureLevel(),
+                nodes,
+                topics,
+                access,
+                answers,
+                SettingsCodec.decode(state.getSettingsList()));
     }
 
     private static TopicState decode(RegisteredTopic topic) {

@@ -51,6 +51,20 @@ public final class Actions {
     public static final Action CHANGE_CLUSTER = onCluster(administrative("ChangeCluster"));
     public static final Action PLAN_REBALANCE = needs("ChangeCluster", Right.DESCRIBE_CLUSTER);
 
+    // Any user may send these requests. Each topic or node in them needs its own right.
+    public static final Action DESCRIBE_SETTINGS = anyUser("DescribeConfigs");
+    public static final Action PLAN_SETTINGS = anyUser("AlterConfigs");
+
+    // These only work out the changes. Each change then passes the door as CHANGE_CLUSTER, and is audited.
+    public static final Action PLAN_ELECTIONS = administrative("ElectLeaders");
+    public static final Action PLAN_MOVES = administrative("AlterPartitionReassignments");
+
+    public static final Action DESCRIBE_CLUSTER_SETTINGS =
+            action("DescribeConfigs", caller -> List.of(partOf(Right.DESCRIBE_CLUSTER, DESCRIBE_CONFIGS, caller)));
+    public static final Action DESCRIBE_LOG_DIRS = needs("DescribeLogDirs", Right.DESCRIBE_CLUSTER);
+    public static final Action DESCRIBE_QUORUM = needs("DescribeQuorum", Right.DESCRIBE_CLUSTER);
+    public static final Action LIST_MOVES = needs("ListPartitionReassignments", Right.DESCRIBE_CLUSTER);
+
     public static final Action WHO_AM_I =
             anyUser("WhoAmI").charged(Charge.NOTHING).duringOutage();
     public static final Action SET_SECURITY_MODE = onCluster(administrative("SetSecurityMode"));
@@ -115,6 +129,11 @@ public final class Actions {
 
     public static Action deleteTopic(String topic) {
         return on("topic", topic, needs("DeleteTopic", topic(DELETE, topic)));
+    }
+
+    public static Action alterClusterSettings(boolean dryRun) {
+        Action alter = action("ChangeCluster", caller -> List.of(partOf(Right.ALTER_CLUSTER, ALTER_CONFIGS, caller)));
+        return dryRun ? alter : onCluster(alter);
     }
 
     // ---- consumer groups

@@ -2,6 +2,7 @@
 package io.quorate.node.protocol.rpc;
 
 import io.quorate.node.api.ClusterChange;
+import io.quorate.node.cluster.SettingsCodec;
 import io.quorate.node.config.HostPort;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.v1.ChangeClusterRequest;
@@ -15,7 +16,7 @@ final class ChangeMessages {
     static ClusterChange toChange(ChangeClusterRequest request) throws InvalidRequestException {
         ClusterChange change = changeIn(request);
         // Everybody who may make such a change may also learn its answer, so the key names no user.
-        return Requests.id(request.getRequestId()).isEmpty()
+        return Requests.id(request.getRequestId()).isEmpty() || request.hasElectLeader()
                 ? change
                 : new ClusterChange.Once(Requests.key("", request), change);
     }
@@ -42,6 +43,15 @@ final class ChangeMessages {
                         Requests.count("partition", request.getMovePartition().getPartition()),
                         request.getMovePartition().getNodeIdsList());
             case REBALANCE -> new ClusterChange.Rebalance(request.getRebalance().getDryRun());
+            case ALTER_SETTINGS ->
+                new ClusterChange.AlterSettings(
+                        SettingsCodec.decode(request.getAlterSettings().getSettingsList()),
+                        request.getAlterSettings().getDryRun());
+            case ELECT_LEADER ->
+                new ClusterChange.ElectLeader(Requests.partition(
+                        request.getElectLeader().getTopic(),
+                        request.getElectLeader().getPartition(),
+                        0));
             case CHANGE_NOT_SET ->
                 throw new InvalidRequestException("change", "none is set, or one that this version does not know");
         };

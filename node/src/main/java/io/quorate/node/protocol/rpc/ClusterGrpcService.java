@@ -3,6 +3,7 @@ package io.quorate.node.protocol.rpc;
 
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.EventQuery;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.security.AccessMessages;
 import io.quorate.node.door.access.Grant;
@@ -22,6 +23,8 @@ import java.util.Set;
 
 /** Implements {@code quorate.v1.ClusterService} behind the door. Event loop only. */
 public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceImplBase {
+    private static final long NO_LEADER_RETRY_MILLIS = 50;
+
     private final String version;
     private final String commit;
 
@@ -33,13 +36,33 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
     @Override
     public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> client) {
         Grant grant = CurrentCall.grant();
-        Runnable answer = () -> Answers.send(
-                client, toProto(request.hasOnlyTopic() ? grant.clusterFor(request.getOnlyTopic()) : grant.cluster()));
+        Runnable answer = () -> {
+            DescribeClusterResponse view =
+                    toProto(request.hasOnlyTopic() ? grant.clusterFor(request.getOnlyTopic()) : grant.cluster());
+            if (request.getFromLeader() && view.getMetadata().getLeaderId() != view.getNodeId()) {
+                client.onError(ErrorMapping.toStatus(notLeader(view)));
+            } else {
+                Answers.send(client, view);
+            }
+        };
         if (request.getLocal()) {
             answer.run();
         } else {
             grant.node().whenCurrent(answer);
         }
+    }
+
+    private static Refusal notLeader(DescribeClusterResponse view) {
+        return view.getNodesList().stream()
+                .filter(node -> node.getNodeId() == view.getMetadata().getLeaderId())
+                .findFirst()
+                .map(leader -> Refusal.of(
+                                Refusal.Reason.NOT_LEADER, "node " + leader.getNodeId() + " is the metadata leader")
+                        .with("leader_id", leader.getNodeId())
+                        .with("leader_address", leader.getClientAddress())
+                        .with("generation", view.getMetadata().getGeneration()))
+                .orElseGet(() -> Refusal.of(Refusal.Reason.NO_LEADER, "no metadata leader is known at the moment")
+                        .retryAfter(NO_LEADER_RETRY_MILLIS));
     }
 
     private DescribeClusterResponse toProto(VisibleCluster cluster) {

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.hosting;
 
+import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.FollowerStatus;
 import io.quorate.raft.RaftCore;
@@ -294,7 +298,43 @@ public final class LeaderBalancer {
                 .findFirst();
     }
 
+    /** Starts a hand-over that an operator has asked for, without the pauses of a running node. */
+    public static Result<ClusterChange.Accepted> handOverNow(Replica replica, NodeId preferred) {
+        ReplicaContext context = replica.context();
+        RaftCore core = replica.core();
+        if (core.role() != RaftCore.Role.LEADER || !replica.isRunning()) {
+            return new Result.Refused<>(context.locator().elsewhere(replica.name(), core.membership()));
+        }
+        Member member = new Member(replica, Optional.of(preferred));
+        boolean begun = preferred.equals(context.self())
+                || follower(member, preferred)
+                        .filter(follower -> isPresent(
+                                follower, context.disk(), context.raft().electionTimeoutTicks()))
+                        .filter(follower -> isCloseBehind(core, follower))
+                        .filter(follower -> core.transferTarget().equals(Optional.of(follower.follower()))
+                                || handOver(member, follower.follower()))
+                        .isPresent();
+        String subject = "node " + preferred.value();
+        return begun
+                ? new Result.Ok<>(new ClusterChange.Accepted(
+                        subject + " leads " + replica.name().label() + ", or is about to"))
+                : new Result.Refused<>(Refusal.of(
+                                Refusal.Reason.CHANGE_REFUSED,
+                                subject + " cannot lead " + replica.name().label()
+                                        + " now: it is down, lags or has trouble with its disk; it gets the lead by itself when it is ready")
+                        .with("node", preferred.value()));
+    }
+
+    /** Writers wait while the target catches up. Under load a healthy follower always lacks some of the tail. */
+    private static boolean isCloseBehind(RaftCore core, FollowerStatus follower) {
+        return follower.matchIndex() >= Math.min(core.commitIndex(), core.tailStart() - 1);
+    }
+
     private boolean isPresent(FollowerStatus follower) {
+        return isPresent(follower, disk, electionTimeoutTicks);
+    }
+
+    private static boolean isPresent(FollowerStatus follower, DiskWatch disk, int electionTimeoutTicks) {
         return follower.replicating()
                 && follower.silentTicks() < electionTimeoutTicks
                 && disk.isFit(follower.follower());

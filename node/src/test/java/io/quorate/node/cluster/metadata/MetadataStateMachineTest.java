@@ -407,6 +407,17 @@ class MetadataStateMachineTest {
         assertEquals(2, noLimit.featureOf("retention.ms").level());
     }
 
+    @Test
+    @DisplayName("has the settings of the cluster in its snapshot")
+    void settingsOfCluster() {
+        apply(new Change.AlterSettings(Map.of("num.partitions", "6", "later", "1")));
+        apply(new Change.AlterSettings(Map.of("later", "")));
+
+        assertEquals(
+                Map.of("num.partitions", "6"),
+                restored(registry.freeze().encode()).settings());
+    }
+
     private static Payload hex(String digits) {
         return Payload.wrap(HexFormat.of().parseHex(digits));
     }

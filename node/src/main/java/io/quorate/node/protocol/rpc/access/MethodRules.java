@@ -144,8 +144,10 @@ final class MethodRules {
 
     private static Action toChange(ChangeClusterRequest request) {
         return switch (request.getChangeCase()) {
-            case ADD_NODE, REMOVE_NODE, READMIT_NODE, REPLACE_NODE, MOVE_PARTITION, CHANGE_NOT_SET ->
+            case ADD_NODE, REMOVE_NODE, READMIT_NODE, REPLACE_NODE, MOVE_PARTITION, ELECT_LEADER, CHANGE_NOT_SET ->
                 Actions.CHANGE_CLUSTER;
+            case ALTER_SETTINGS ->
+                Actions.alterClusterSettings(request.getAlterSettings().getDryRun());
             case REBALANCE -> request.getRebalance().getDryRun() ? Actions.PLAN_REBALANCE : Actions.CHANGE_CLUSTER;
         };
     }

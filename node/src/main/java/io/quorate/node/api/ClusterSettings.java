@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.api;
+
+import io.quorate.node.text.Suggestion;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The settings that hold for the whole cluster. They decide how Kafka's clients create topics, and have the names of
+ * Kafka's broker settings. The registry keeps them as text.
+ *
+ * @param given the values that were set
+ * @param fittingReplicationFactor the default for the cluster's present number of nodes
+ */
+public record ClusterSettings(Map<String, String> given, int fittingReplicationFactor) {
+    public record Row(String name, SettingType<?> type, String description) {}
+
+    public static final Row AUTO_CREATE = new Row(
+            "auto.create.topics.enable",
+            SettingType.flag(),
+            "Whether a Kafka client that asks for an unknown topic creates it, if it has the right `create`.");
+
+    public static final Row REPLICATION_FACTOR = new Row(
+            "default.replication.factor",
+            SettingType.number(1, 9),
+            "Replicas of a topic for which a Kafka client names no number. An even number is rounded up.");
+
+    public static final Row PARTITIONS = new Row(
+            "num.partitions",
+            SettingType.number(1, 1_000),
+            "Partitions of a topic for which a Kafka client names no number.");
+
+    public static final List<Row> ALL = List.of(AUTO_CREATE, REPLICATION_FACTOR, PARTITIONS);
+
+    public boolean createsTopicsAutomatically() {
+        return Boolean.parseBoolean(text(AUTO_CREATE));
+    }
+
+    public int partitions() {
+        return Integer.parseInt(text(PARTITIONS));
+    }
+
+    /** May be even. */
+    public int replicationFactor() {
+        return Integer.parseInt(text(REPLICATION_FACTOR));
+    }
+
+    public String text(Row row) {
+        return given.getOrDefault(row.name(), defaultOf(row));
+    }
+
+    public String defaultOf(Row row) {
+        if (row.equals(AUTO_CREATE)) {
+            return "true";
+        }
+        return row.equals(PARTITIONS) ? "1" : String.valueOf(fittingReplicationFactor);
+    }
+
+    /** Returns the stored forms of a user's texts, or refuses the first setting that is unknown or invalid. */
+    public static Result<Map<String, String>> parse(Map<String, String> texts) {
+        SortedMap<String, String> stored = new TreeMap<>();
+        for (Map.Entry<String, String> entry : texts.entrySet()) {
+            try {
+                stored.put(entry.getKey(), named(entry.getKey()).type().toStored(entry.getValue()));
+            } catch (IllegalArgumentException invalid) {
+                return new Result.Refused<>(
+                        SettingType.refusal(entry.getKey(), entry.getValue(), String.valueOf(invalid.getMessage())));
+            }
+        }
+        return new Result.Ok<>(Collections.unmodifiableMap(stored));
+    }
+
+    /** @throws IllegalArgumentException with a message that follows the name */
+    public static Row named(String name) {
+        List<String> names = ALL.stream().map(Row::name).toList();
+        if (!names.contains(name)) {
+            throw new IllegalArgumentException("cannot be changed: the settings of the cluster are "
+                    + String.join(", ", names) + Suggestion.of(name, names));
+        }
+        return ALL.get(names.indexOf(name));
+    }
+}
