@@ -277,8 +277,8 @@ public final class QuorateServer implements AutoCloseable {
                 counted,
                 () -> CompletableFuture.supplyAsync(() -> api().view(), loop)));
         http.ifPresent(HttpPorts::open);
-        kafka.ifPresent(
-                port -> onLoop(() -> port.open(new Protocol.Host(door, loop, settings, listeners.leaderCalls(door)))));
+        kafka.ifPresent(port -> onLoop(() -> port.open(
+                new Protocol.Host(door, loop, settings, listeners.leaderCalls(door), options.dataDirectory()))));
         clientGate.open();
         loop.execute(() -> health.watch(this::api));
         workers.background().execute(QuorateServer::prepare);

@@ -114,7 +114,7 @@ public final class ClientPort {
     /** Asks for another number of replicas, as {@link #ask} does. */
     void resize(String topic, int replicas, Consumer<Result<TopicView>> answer) {
         ask(
-                Actions.alterTopic(topic, false),
+                Actions.alterTopic(topic, true, false),
                 (grant, done) -> grant.node().alterTopic(topic, 0, TopicSettings.Change.NONE, 0, replicas, done),
                 answer);
     }

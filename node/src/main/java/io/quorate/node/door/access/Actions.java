@@ -2,9 +2,11 @@
 package io.quorate.node.door.access;
 
 import static io.quorate.node.cluster.security.Operation.ALTER;
+import static io.quorate.node.cluster.security.Operation.ALTER_CONFIGS;
 import static io.quorate.node.cluster.security.Operation.CREATE;
 import static io.quorate.node.cluster.security.Operation.DELETE;
 import static io.quorate.node.cluster.security.Operation.DESCRIBE;
+import static io.quorate.node.cluster.security.Operation.DESCRIBE_CONFIGS;
 import static io.quorate.node.cluster.security.Operation.READ;
 import static io.quorate.node.cluster.security.Operation.WRITE;
 import static io.quorate.node.door.access.Right.group;
@@ -14,6 +16,7 @@ import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.cluster.security.Resource;
 import io.quorate.node.door.login.Login;
 import io.quorate.node.door.quota.Charge;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -121,10 +124,26 @@ public final class Actions {
         return on("topic", topic, needs("CreateTopic", topic(CREATE, topic)));
     }
 
-    /** @param deletesRecords whether the change has a setting that deletes records, such as a retention limit */
-    public static Action alterTopic(String topic, boolean deletesRecords) {
-        Stream<String> cut = deletesRecords ? Stream.of(topic) : Stream.empty();
-        return on("topic", topic, withTopics("AlterTopic", topic(ALTER, topic), DELETE, cut));
+    public static Action describeSettings(String topic) {
+        return action("DescribeConfigs", caller -> List.of(partOf(topic(DESCRIBE, topic), DESCRIBE_CONFIGS, caller)));
+    }
+
+    /**
+     * @param reshapes whether the change has a number of partitions or replicas, and not only settings
+     * @param deletesRecords whether the change has a setting that deletes records, such as a retention limit
+     */
+    public static Action alterTopic(String topic, boolean reshapes, boolean deletesRecords) {
+        Right alter = topic(ALTER, topic);
+        return on("topic", topic, action("AlterTopic", caller -> {
+            List<Right> all = new ArrayList<>(List.of(partOf(alter, ALTER_CONFIGS, caller)));
+            if (reshapes) {
+                all.add(alter);
+            }
+            if (deletesRecords) {
+                all.add(topic(DELETE, topic));
+            }
+            return all;
+        }));
     }
 
     public static Action deleteTopic(String topic) {
@@ -240,6 +259,12 @@ public final class Actions {
         List<Right> all = Stream.concat(Stream.of(first), topics.distinct().map(topic -> topic(operation, topic)))
                 .toList();
         return action(name, caller -> all);
+    }
+
+    /** Returns the right to a part of an operation. If the caller has neither, the refusal names the whole. */
+    private static Right partOf(Right whole, Operation part, Caller caller) {
+        Right narrow = new Right(part, whole.resource());
+        return caller.may(narrow) || caller.may(whole) ? narrow : whole;
     }
 
     private static Action administrative(String name) {

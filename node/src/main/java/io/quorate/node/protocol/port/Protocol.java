@@ -7,6 +7,7 @@ import io.quorate.node.door.Door;
 import io.quorate.node.door.login.Origin;
 import io.quorate.node.protocol.rpc.forward.LeaderCalls;
 import io.quorate.node.seam.EventLoop;
+import java.nio.file.Path;
 
 /**
  * A protocol in a module of its own. The server looks for it with {@link java.util.ServiceLoader}, and only if its port
@@ -19,7 +20,7 @@ public interface Protocol {
      * @param settings with the addresses that were bound
      * @param leader carries out a change at the node that leads
      */
-    record Host(Door door, EventLoop loop, NodeSettings settings, LeaderCalls leader) {}
+    record Host(Door door, EventLoop loop, NodeSettings settings, LeaderCalls leader, Path dataDirectory) {}
 
     /** The connections of the protocol on one node. */
     interface Connections {

@@ -69,6 +69,7 @@ class MetadataStateMachineTest {
                 new Change.ChangeNodeState(new NodeId(4), NodeRecord.State.LEAVING),
                 new Change.MovePartition(1, List.of(new NodeId(3), new NodeId(1)), 2),
                 new Change.SettlePartition(1, 3),
+                new Change.AlterSettings(Map.of("num.partitions", "6", "later", "")),
                 new Change.RaiseFeatureLevel(Feature.HIGHEST_LEVEL),
                 new Change.CreateTopic(
                         "orders", 3, TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, 1000L), placements(2)),

@@ -77,6 +77,7 @@ final class MethodRules {
     private static Action toAlter(AlterTopicRequest request) {
         return Actions.alterTopic(
                 request.getTopic(),
+                request.getPartitions() != 0 || request.getReplicationFactor() != 0,
                 request.getConfig().hasRetentionMs()
                         || request.getConfig().hasRetentionBytes()
                         || SettingsCodec.decode(request.getSettingsList()).keySet().stream()

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.admin;
+
+import io.quorate.kafka.wire.ErrorCodes;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Something that has configurations in Kafka. Here those are topics, nodes, and the cluster as the default of nodes. */
+record ConfigResource(byte type, String name) {
+    static final byte TOPIC = 2;
+    static final byte BROKER = 4;
+
+    static final Refusal OTHER_TYPE =
+            Refusal.of(Reason.INVALID_ARGUMENT, "only topics and brokers have configurations in Quorate");
+
+    boolean isCluster() {
+        return type == BROKER && name.isEmpty();
+    }
+
+    Errors errorOf(Refusal refusal) {
+        boolean aboutSetting = refusal.reason() == Reason.NOT_ENOUGH_NODES
+                || (refusal.reason() == Reason.INVALID_ARGUMENT
+                        && refusal.metadata().containsKey("field"));
+        if (aboutSetting) {
+            return Errors.INVALID_CONFIG;
+        }
+        return type == TOPIC ? Lookups.errorOfTopic(refusal) : ErrorCodes.ofCluster(refusal);
+    }
+}

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.admin;
+
+import io.quorate.kafka.wire.ErrorCodes;
+import io.quorate.kafka.wire.Request;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.ClusterView.PartitionView;
+import io.quorate.node.api.ClusterView.TopicView;
+import io.quorate.node.api.Topology;
+import io.quorate.node.door.access.Actions;
+import io.quorate.node.protocol.port.Protocol;
+import java.util.Set;
+import java.util.TreeSet;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsTopic;
+
+/** Serves DescribeLogDirs: the sizes of the replicas on this node. Event loop only. */
+record LogDirs(Protocol.Host host) {
+    static String pathOf(Protocol.Host host) {
+        return host.dataDirectory().toAbsolutePath().toString();
+    }
+
+    void describe(Request<DescribeLogDirsRequestData> request) {
+        DescribeLogDirsResponseData response = new DescribeLogDirsResponseData();
+        request.<DescribeLogDirsResult>enter(
+                Actions.DESCRIBE_LOG_DIRS,
+                (grant, answer) -> answer.accept(Lookups.topology(grant).flatMap(topology -> Lookups.cluster(grant)
+                        .map(view -> directoryOf(view, topology, request.body())))),
+                result -> {
+                    result.ifOkOrElse(
+                            response.results()::add,
+                            refusal -> response.setErrorCode(
+                                    ErrorCodes.ofCluster(refusal).code()));
+                    request.answer(response);
+                });
+    }
+
+    private DescribeLogDirsResult directoryOf(ClusterView view, Topology topology, DescribeLogDirsRequestData asked) {
+        DescribeLogDirsResult directory = new DescribeLogDirsResult()
+                .setLogDir(pathOf(host))
+                .setUsableBytes(Math.max(-1, view.disk().freeBytes()));
+        for (TopicView topic : view.topics()) {
+            DescribableLogDirTopic named =
+                    asked.topics() == null ? null : asked.topics().find(topic.name());
+            if (asked.topics() != null && named == null) {
+                continue;
+            }
+            Set<Integer> numbers = named == null ? Set.of() : new TreeSet<>(named.partitions());
+            DescribeLogDirsTopic sizes = new DescribeLogDirsTopic().setName(topic.name());
+            for (PartitionView partition : topic.partitions()) {
+                if (named == null || numbers.contains(partition.partition())) {
+                    topology.logBytes(partition.groupId()).ifPresent(bytes -> sizes.partitions()
+                            .add(new DescribeLogDirsPartition()
+                                    .setPartitionIndex(partition.partition())
+                                    .setPartitionSize(bytes)));
+                }
+            }
+            if (!sizes.partitions().isEmpty()) {
+                directory.topics().add(sizes);
+            }
+        }
+        return directory;
+    }
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.admin;
+
+import io.quorate.kafka.wire.ErrorCodes;
+import io.quorate.kafka.wire.Request;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.ClusterView.PartitionView;
+import io.quorate.node.api.ClusterView.TopicView;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.Topology;
+import io.quorate.node.door.Door;
+import io.quorate.node.door.access.Action;
+import io.quorate.node.door.access.Grant;
+import io.quorate.node.door.access.VisibleCluster;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Finds what an administrative request is about. The caller must have checked the rights. Event loop only. */
+final class Lookups {
+    /** How long a request without a time limit of its own waits for the metadata leader. */
+    static final long PATIENCE_MILLIS = 10_000;
+
+    private static final Refusal NOT_CURRENT = Refusal.of(
+            Reason.NO_LEADER,
+            "this node has not heard from the metadata leader in time, so nothing was changed; try again");
+
+    private Lookups() {}
+
+    /** The cluster's own topics are unknown to Kafka's clients, like names that no topic can have. */
+    static Result<TopicView> topic(Grant grant, String name) {
+        Refusal unknown = Refusal.of(Reason.UNKNOWN_TOPIC, "the topic does not exist");
+        return name.startsWith("@")
+                ? new Result.Refused<>(unknown)
+                : grant.node().topic(name).mapRefusal(why -> why.reason() == Reason.INVALID_ARGUMENT ? unknown : why);
+    }
+
+    static Result<PartitionView> partition(TopicView topic, int number) {
+        return number >= 0 && number < topic.partitions().size()
+                ? new Result.Ok<>(topic.partitions().get(number))
+                : new Result.Refused<>(Refusal.of(Reason.UNKNOWN_PARTITION, "the partition does not exist"));
+    }
+
+    static Result<Topology> topology(Grant grant) {
+        Optional<Topology> topology = grant.node().topology();
+        return topology.isPresent() ? new Result.Ok<>(topology.get()) : new Result.Refused<>(Door.starting());
+    }
+
+    static Result<ClusterView> cluster(Grant grant) {
+        return topology(grant)
+                .flatMap(ready -> grant.cluster() instanceof VisibleCluster.Whole whole
+                        ? new Result.Ok<>(whole.view())
+                        : new Result.Refused<>(
+                                Refusal.of(Reason.PERMISSION_DENIED, "this needs the right to describe the cluster")));
+    }
+
+    /** Answers from a registry that has all acknowledged changes, or from an older one if the leader is silent. */
+    static <T> void read(Request<?> request, Action action, Function<Grant, Result<T>> read, Consumer<Result<T>> then) {
+        request.enter(
+                action,
+                (grant, answer) -> grant.node()
+                        .whenCurrent(() -> request.connection().guard(() -> answer.accept(read.apply(grant)))),
+                then);
+    }
+
+    /** Like {@link #read}, but refuses instead of using an older registry. A change must not build on that. */
+    static <T> void plan(Request<?> request, Action action, Function<Grant, Result<T>> plan, Consumer<Result<T>> then) {
+        request.enter(
+                action,
+                (grant, answer) -> topology(grant)
+                        .orRefuse(
+                                answer,
+                                topology -> topology.whenCurrent(PATIENCE_MILLIS, current -> request.connection()
+                                        .guard(() -> answer.accept(
+                                                current ? plan.apply(grant) : new Result.Refused<>(NOT_CURRENT))))),
+                then);
+    }
+
+    /** For a refusal of the registry. Clients would take NOT_LEADER_OR_FOLLOWER for news of the topic's partitions. */
+    static Errors errorOfTopic(Refusal refusal) {
+        Errors error = ErrorCodes.ofTopic(refusal);
+        return error == Errors.NOT_LEADER_OR_FOLLOWER ? Errors.REQUEST_TIMED_OUT : error;
+    }
+}
