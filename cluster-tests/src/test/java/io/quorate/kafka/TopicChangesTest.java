@@ -17,6 +17,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.CreatePartitionsOptions;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.CreateTopicsResult;
@@ -25,6 +28,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -217,6 +221,40 @@ class TopicChangesTest {
         assertEquals(0, topic.partitions().get(0).errorCode());
         assertEquals(3, topic.partitions().get(0).replicaNodes().size());
         assertFalse(exists("unwanted"));
+    }
+
+    @Test
+    @DisplayName("takes its defaults from the cluster's settings, which can also forbid automatic creation")
+    void settings() throws Exception {
+        try {
+            alterCluster(OpType.SET, Map.of("num.partitions", "3", "default.replication.factor", "1"));
+            MetadataResponseTopic automatic =
+                    only(ask(follower(cluster), about("by-metadata").setAllowAutoTopicCreation(true)));
+            alterCluster(OpType.SET, Map.of("auto.create.topics.enable", "false"));
+            MetadataResponseTopic forbidden =
+                    only(ask(follower(cluster), about("forbidden").setAllowAutoTopicCreation(true)));
+            CreateTopicsResult created =
+                    admin.createTopics(List.of(new NewTopic("by-request", Optional.empty(), Optional.empty())));
+
+            assertEquals(3, automatic.partitions().size());
+            assertEquals(1, automatic.partitions().get(0).replicaNodes().size());
+            assertEquals(Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), forbidden.errorCode());
+            assertEquals(3, created.numPartitions("by-request").get());
+            assertEquals(1, created.replicationFactor("by-request").get());
+        } finally {
+            alterCluster(
+                    OpType.DELETE,
+                    Map.of("num.partitions", "", "default.replication.factor", "", "auto.create.topics.enable", ""));
+        }
+    }
+
+    private static void alterCluster(OpType operation, Map<String, String> settings) throws Exception {
+        List<AlterConfigOp> changes = settings.entrySet().stream()
+                .map(setting -> new AlterConfigOp(new ConfigEntry(setting.getKey(), setting.getValue()), operation))
+                .toList();
+        admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.BROKER, ""), changes))
+                .all()
+                .get();
     }
 
     @Test

@@ -43,7 +43,9 @@ final class AutoCreation {
                             .call(
                                     lookup.request().caller(),
                                     TopicServiceGrpc.getCreateTopicMethod(),
-                                    CreateTopics.withDefaults(topic).build(),
+                                    CreateTopics.withDefaults(
+                                                    topic, lookup.topology().settings())
+                                            .build(),
                                     leftMillis,
                                     result -> {
                                         result.ifOkOrElse(done -> {}, why -> note(topic, why, onRefused));

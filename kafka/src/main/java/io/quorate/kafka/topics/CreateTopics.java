@@ -4,6 +4,7 @@ package io.quorate.kafka.topics;
 import io.quorate.kafka.admin.ConfigValue;
 import io.quorate.kafka.admin.TopicConfigs;
 import io.quorate.kafka.wire.Request;
+import io.quorate.node.api.ClusterSettings;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
@@ -40,8 +41,11 @@ final class CreateTopics {
     }
 
     /** Returns the request for a topic with the cluster's numbers of partitions and replicas. */
-    static CreateTopicRequest.Builder withDefaults(String topic) {
-        return CreateTopicRequest.newBuilder().setTopic(topic).setPartitions(1);
+    static CreateTopicRequest.Builder withDefaults(String topic, ClusterSettings cluster) {
+        return CreateTopicRequest.newBuilder()
+                .setTopic(topic)
+                .setPartitions(cluster.partitions())
+                .setReplicationFactor(cluster.replicationFactor());
     }
 
     void serve(Request<CreateTopicsRequestData> request) {
@@ -73,7 +77,8 @@ final class CreateTopics {
         Result<TopicSettings.Change> parsed = TopicConfigs.toChange(configs);
         TopicSettings.Change settings =
                 parsed instanceof Result.Ok<TopicSettings.Change> valid ? valid.value() : TopicSettings.Change.NONE;
-        CreateTopicRequest change = toRequest(asked, settings);
+        CreateTopicRequest change =
+                toRequest(asked, settings, changes.lookup.topology().settings());
         Optional<Failure> flaw = item.whyAmbiguous()
                 .or(() -> whyExists(changes, asked.name()))
                 .or(() -> whyNotShaped(asked))
@@ -94,9 +99,10 @@ final class CreateTopics {
         }
     }
 
-    private static CreateTopicRequest toRequest(CreatableTopic asked, TopicSettings.Change settings) {
+    private static CreateTopicRequest toRequest(
+            CreatableTopic asked, TopicSettings.Change settings, ClusterSettings cluster) {
         CreateTopicRequest.Builder change =
-                withDefaults(asked.name()).addAllSettings(SettingsCodec.encode(settings.values()));
+                withDefaults(asked.name(), cluster).addAllSettings(SettingsCodec.encode(settings.values()));
         if (asked.numPartitions() != DEFAULT) {
             change.setPartitions(asked.numPartitions());
         }

@@ -151,7 +151,9 @@ final class Metadata {
             List<String> missing = allowed.keySet().stream()
                     .filter(name -> !lookup.knows(name))
                     .toList();
-            if (missing.isEmpty() || !current || !request.body().allowAutoTopicCreation()) {
+            boolean creates = request.body().allowAutoTopicCreation()
+                    && lookup.topology().settings().createsTopicsAutomatically();
+            if (missing.isEmpty() || !current || !creates) {
                 awaitElections();
                 return;
             }
