@@ -5,6 +5,8 @@ import io.quorate.kafka.topics.Brokers;
 import io.quorate.kafka.topics.TopicIds;
 import io.quorate.kafka.wire.Apis;
 import io.quorate.node.protocol.port.Protocol;
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
@@ -21,5 +23,8 @@ public final class ConsumerApis {
         apis.add(OffsetCommitRequestData.class, 2, 10, new OffsetCommit(names)::serve);
         apis.add(OffsetFetchRequestData.class, 1, 10, new OffsetFetch(host.door(), names)::serve);
         apis.add(OffsetDeleteRequestData.class, 0, 0, new OffsetDelete(host.door())::serve);
+        apis.add(ConsumerGroupHeartbeatRequestData.class, 0, 1, new ConsumerGroupHeartbeat(ids)::serve);
+        apis.add(ConsumerGroupDescribeRequestData.class, 0, 1, new ConsumerGroupDescribe(ids)::serve);
+        apis.addFeature("group.version", 1);
     }
 }

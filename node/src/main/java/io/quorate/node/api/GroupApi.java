@@ -25,6 +25,8 @@ public interface GroupApi {
 
     OffsetApi kafkaOffsets();
 
+    HeartbeatApi heartbeats();
+
     ClassicGroupApi classic();
 
     void findCoordinator(String group, Consumer<Result<Location>> answer);

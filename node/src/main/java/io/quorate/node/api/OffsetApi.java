@@ -36,7 +36,8 @@ public interface OffsetApi {
 
     /**
      * Stores offsets whatever they were. Answers for each, in order, with the reason why it alone was left out. A
-     * refusal of the sender stores none: FENCED means that its epoch does not entitle it.
+     * refusal of the sender stores none: FENCED (NOT_OWNER in a managed group) means that its epoch does
+     * not entitle it.
      */
     void replace(String group, Sender sender, List<Offset> offsets, Consumer<Result<List<Optional<Refusal>>>> answer);
 

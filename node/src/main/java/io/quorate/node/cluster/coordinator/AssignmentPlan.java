@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator;
 
+import io.quorate.node.api.HeartbeatApi.Strategy;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.coordinator.state.Command;
@@ -8,6 +9,7 @@ import io.quorate.node.cluster.coordinator.state.Group;
 import io.quorate.node.cluster.coordinator.state.Group.Ownership;
 import io.quorate.node.cluster.coordinator.state.GroupRefusals;
 import io.quorate.node.cluster.coordinator.state.Member;
+import io.quorate.node.cluster.coordinator.state.Subscription;
 import io.quorate.node.cluster.coordinator.state.Usage;
 import java.util.ArrayList;
 import java.util.List;
@@ -95,12 +97,21 @@ final class AssignmentPlan {
         return owner != null && !owner.isRevoked() && owner.member().equals(member) ? "" : member;
     }
 
+    /** Returns the partitions that each member is to have in the end. */
+    Map<String, List<Long>> targets() {
+        Map<String, List<Long>> targets = new TreeMap<>();
+        wanted.forEach((partition, member) ->
+                targets.computeIfAbsent(member, any -> new ArrayList<>()).add(partition));
+        return targets;
+    }
+
     /** Says why partitions stay without an owner; empty if none does. */
     String trouble(String group) {
         Optional<String> missing = topics.stream()
                 .filter(topic -> catalog.partitionsOf(topic).isEmpty())
                 .findFirst();
-        return missing.map(topic -> "members read topic \"" + topic + "\", which was deleted; create it, or stop them")
+        return missing.map(topic -> "members read topic \"" + topic
+                        + "\", which was deleted or never created; create it, or stop them")
                 .or(() -> leftOut == 0
                         ? Optional.empty()
                         : room.whyNot(group, leftOut).map(Refusal::message))
@@ -145,8 +156,20 @@ final class AssignmentPlan {
                 topics.addAll(member.profile().topics());
             }
         }
-        wanted = Assignor.assign(subscriptions, partitionsThatFit(group), keepers(group));
+        wanted = strategyOf(group) == Strategy.RANGE
+                ? RangeAssignor.assign(
+                        group.members().values().stream().map(Member::profile).toList(), partitionsThatFit(group))
+                : Assignor.assign(subscriptions, partitionsThatFit(group), keepers(group));
         room.planned += wanted.size();
+    }
+
+    /** Returns the strategy that most members ask for. Only Kafka's members can ask. */
+    static Strategy strategyOf(Group group) {
+        int forRange = group.members().values().stream()
+                .flatMap(member -> member.subscription().flatMap(Subscription::strategy).stream())
+                .mapToInt(strategy -> strategy == Strategy.RANGE ? 1 : -1)
+                .sum();
+        return forRange > 0 ? Strategy.RANGE : Strategy.UNIFORM;
     }
 
     /** If topics have grown beyond the room, the group goes on with the partitions that have an owner. */

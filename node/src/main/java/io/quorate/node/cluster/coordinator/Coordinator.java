@@ -55,6 +55,8 @@ public final class Coordinator {
     /** The managed groups that have members, by name. */
     private final SortedMap<String, LiveGroup> live = new TreeMap<>();
 
+    private final HeartbeatCoordinator heartbeats;
+
     private long followedVersion = -1;
     private boolean sweeping;
     private boolean stopped;
@@ -70,6 +72,7 @@ public final class Coordinator {
         this.journal =
                 new GroupJournal(replica.name().groupId(), replica.context().observer());
         this.classic = new ClassicCoordinator(replica, machine, log, settings.patienceMillis());
+        this.heartbeats = new HeartbeatCoordinator(machine, log, catalog, room, live);
         this.reports = new GroupReports(replica, machine, catalog, expiry, live, classic);
     }
 
@@ -77,6 +80,10 @@ public final class Coordinator {
 
     public ClassicCoordinator classic() {
         return classic;
+    }
+
+    public HeartbeatCoordinator heartbeats() {
+        return heartbeats;
     }
 
     /** Answers when the command is committed and applied. */
@@ -134,14 +141,7 @@ public final class Coordinator {
             read(confirmed -> connect(group, member, hello.handingOver(), stream), answer);
             return;
         }
-        SortedSet<String> newTopics = new TreeSet<>(member.topics());
-        if (live.containsKey(group)) {
-            newTopics.removeAll(live.get(group).plan().topics());
-        }
-        int partitions = newTopics.stream()
-                .mapToInt(topic -> catalog.partitionsOf(topic).size())
-                .sum();
-        room.whyNot(group, partitions)
+        room.whyNot(group, LiveGroup.newPartitions(live.get(group), member.topics(), catalog))
                 .ifPresentOrElse(
                         full -> answer.accept(new Result.Refused<>(full)),
                         () -> submit(

@@ -42,6 +42,8 @@ final class GroupJournal {
         } else if (command instanceof Command.ClassicSync) {
             // Only the members know which partitions have moved.
             observer.onRebalanced(0);
+        } else if (command instanceof Command.Subscribe join && join.joinedIn() == 0) {
+            recordMember(EventKind.GROUP_MEMBER_JOINED, join.member().id() + " joined " + group);
         } else if (command instanceof Command.Leave leave) {
             recordMember(EventKind.GROUP_MEMBER_LEFT, leave.member() + departure(leave.cause(), group));
         } else if (command instanceof Command.Reset) {

@@ -26,6 +26,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A managed group with members, on its coordinator. It keeps a session for each member, carries out the {@link AssignmentPlan},
@@ -63,6 +64,18 @@ final class LiveGroup {
         return sessions.values();
     }
 
+    Optional<MemberSession> session(String member) {
+        return Optional.ofNullable(sessions.get(member));
+    }
+
+    /** Counts the partitions of those topics that no member of the group reads yet. */
+    static int newPartitions(@Nullable LiveGroup group, List<String> topics, TopicCatalog catalog) {
+        return topics.stream()
+                .filter(topic -> group == null || !group.plan.topics().contains(topic))
+                .mapToInt(topic -> catalog.partitionsOf(topic).size())
+                .sum();
+    }
+
     /** Follows a change of the applied state or of the topics. */
     void refresh(Group applied) {
         group = applied;
@@ -90,7 +103,7 @@ final class LiveGroup {
 
     Result<Boolean> connect(Member.Profile profile, boolean handingOver, MemberStream stream) {
         MemberSession session = sessions.get(profile.id());
-        if (session == null || !session.mayHaveLease(handingOver)) {
+        if (session == null || group.hasSubscribers() || !session.mayHaveLease(handingOver)) {
             return new Result.Refused<>(GroupRefusals.gone(group, profile));
         }
         if (!session.member().profile().equals(profile)) {

@@ -48,6 +48,9 @@ final class MemberSession {
     private final CommandLog log;
     private final Clock clock;
 
+    /** Only for Kafka's members, which have no stream. */
+    private final HeldPartitions reported = new HeldPartitions();
+
     private Member member;
     private SortedMap<Long, Ownership> owned = Collections.emptySortedMap();
     private SortedMap<Long, Revocation> revoked = new TreeMap<>();
@@ -100,7 +103,9 @@ final class MemberSession {
                 profile.topics(),
                 profile.sessionMillis(),
                 TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - renewedNanos),
-                stream != null && stream.isOpen());
+                member.subscription().isPresent()
+                        ? member.status() == Member.Status.ACTIVE
+                        : stream != null && stream.isOpen());
     }
 
     /** Follows a change of the member's status. A static member that goes away gets a full session to restart. */
@@ -167,17 +172,43 @@ final class MemberSession {
     private void onHeartbeat(MemberStream from, Heartbeat heartbeat) {
         renewedNanos = clock.nanoTime();
         if (!revoked.isEmpty()) {
-            Set<Long> held = new TreeSet<>(heartbeat.held());
-            // An older heartbeat may have crossed the assignment that gave the member the partition.
-            revoked.replaceAll((partition, revocation) ->
-                    revocation.generation() <= heartbeat.generation() && !held.contains(partition)
-                            ? new Revocation(revocation.generation(), revocation.sinceNanos(), true)
-                            : revocation);
-            release();
+            releaseAllBut(new TreeSet<>(heartbeat.held()), heartbeat.generation());
         }
         if (member.profile().sessionMillis() < SHORT_SESSION_MILLIS) {
             from.acknowledge(log);
         }
+    }
+
+    private void releaseAllBut(Set<Long> held, long seenGeneration) {
+        // An older heartbeat may have crossed the assignment that gave the member the partition.
+        revoked.replaceAll(
+                (partition, revocation) -> revocation.generation() <= seenGeneration && !held.contains(partition)
+                        ? new Revocation(revocation.generation(), revocation.sinceNanos(), true)
+                        : revocation);
+        release();
+    }
+
+    // ---- Kafka's members
+
+    /** Only if {@link #mayHaveLease}, and after a majority has confirmed this leader for the heartbeat. */
+    void onHeartbeat(long epoch, Optional<Set<Long>> held) {
+        renewedNanos = clock.nanoTime();
+        if (epoch >= shownEpoch()) {
+            releaseAllBut(reported.update(epoch, held, owned), epoch);
+        }
+    }
+
+    long shownEpoch() {
+        return reported.epoch();
+    }
+
+    boolean awaitsMore() {
+        return awaitsMore;
+    }
+
+    /** Returns the command that ends the membership, if this session may not be restarted any more. */
+    Optional<Command> pendingRemoval() {
+        return removal.map(cause -> new Command.Leave(group, member.id(), member.joinedIn(), cause));
     }
 
     // ---- decisions

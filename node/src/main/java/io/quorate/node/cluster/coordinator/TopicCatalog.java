@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /** Translates between the names of partitions and their group ids, by this node's registry. Event loop only. */
@@ -46,6 +47,11 @@ public final class TopicCatalog {
     public List<TopicPartition> partitionsOf(String topic) {
         index();
         return byTopic.getOrDefault(topic, List.of());
+    }
+
+    Set<String> topics() {
+        index();
+        return byTopic.keySet();
     }
 
     /** Adds the group id to a partition. If the client has named one, the partition must have it. */

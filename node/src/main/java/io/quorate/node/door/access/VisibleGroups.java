@@ -6,6 +6,7 @@ import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.GroupMembers;
 import io.quorate.node.api.GroupOffsets;
+import io.quorate.node.api.HeartbeatApi;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Result;
 import java.util.List;
@@ -42,6 +43,11 @@ record VisibleGroups(GroupApi all, Grant grant) implements GroupApi {
 
     private <T> Consumer<Result<T>> showing(BiFunction<T, Viewer, T> filter, Consumer<Result<T>> answer) {
         return result -> answer.accept(result.map(whole -> grant.show(whole, filter)));
+    }
+
+    @Override
+    public HeartbeatApi heartbeats() {
+        return new VisibleHeartbeats(all.heartbeats(), grant);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.GroupMembers;
 import io.quorate.node.api.GroupOffsets;
+import io.quorate.node.api.HeartbeatApi;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -101,6 +102,11 @@ final class GroupRequests implements GroupApi {
         return Result.all(topics.stream()
                 .map(topic -> catalog.resolve(new TopicPartition(topic, 0)))
                 .toList());
+    }
+
+    @Override
+    public HeartbeatApi heartbeats() {
+        return new HeartbeatRequests(this, coordinators);
     }
 
     @Override

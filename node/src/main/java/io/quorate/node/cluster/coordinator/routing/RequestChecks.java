@@ -187,7 +187,7 @@ final class RequestChecks {
                 : Optional.of(invalid(field, "give " + min + " to " + max + " " + unit + ", not " + value));
     }
 
-    private static Optional<Refusal> unless(boolean valid, String field, String message) {
+    static Optional<Refusal> unless(boolean valid, String field, String message) {
         return valid ? Optional.empty() : Optional.of(invalid(field, message));
     }
 

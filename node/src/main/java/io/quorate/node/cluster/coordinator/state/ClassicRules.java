@@ -94,7 +94,7 @@ final class ClassicRules {
 
     private static Optional<Refusal> whyConflict(Group group, Command.ClassicJoin join, Optional<Member> earlier) {
         if (!group.members().isEmpty() && group.kind != Kind.CLASSIC) {
-            return Optional.of(GroupRefusals.conflict(group, "that get their partitions from the coordinator"));
+            return Optional.of(GroupRefusals.otherProtocol(group));
         }
         if (!group.members().isEmpty() && !group.round.protocolType().equals(join.protocolType())) {
             return Optional.of(GroupRefusals.conflict(group, "of another protocol type"));

@@ -29,7 +29,8 @@ public sealed interface Command {
         CLASSIC_BEGIN,
         CLASSIC_SYNC,
         RESTATE_PART,
-        REPLACE
+        REPLACE,
+        SUBSCRIBE
     }
 
     Kind kind();
@@ -49,6 +50,18 @@ public sealed interface Command {
 
         public Join(String group, Member.Profile member) {
             this(group, member, List.of());
+        }
+    }
+
+    /**
+     * Adds a member of Kafka's consumer group protocol to a managed group, or changes its wishes.
+     *
+     * @param joinedIn presumes {@link Member#joinedIn} of an active member; 0 for a join
+     */
+    record Subscribe(String group, Member.Profile member, Subscription wishes, long joinedIn) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.SUBSCRIBE;
         }
     }
 

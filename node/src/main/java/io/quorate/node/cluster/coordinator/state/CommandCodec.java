@@ -35,6 +35,7 @@ public final class CommandCodec {
     private static final int DELETE_OFFSETS = 18;
     private static final int RESTATE_PART = 19;
     private static final int REPLACE = 20;
+    private static final int SUBSCRIBE = 21;
 
     record Batch(boolean isWide, boolean isTimeSure, List<Command> commands) {}
 
@@ -87,6 +88,13 @@ public final class CommandCodec {
             case RESTATE -> out.number(RESTATE).bytes(((Command.Restate) command).state());
             case RESTATE_PART -> out.number(RESTATE_PART).bytes(((Command.RestatePart) command).bytes());
             case REPLACE -> writeReplace(out.number(REPLACE), (Command.Replace) command);
+            case SUBSCRIBE -> {
+                Command.Subscribe subscribe = (Command.Subscribe) command;
+                yield subscribe
+                        .wishes()
+                        .write(writeProfile(out.number(SUBSCRIBE), subscribe.member()))
+                        .number(subscribe.joinedIn());
+            }
             case RETAIN -> {
                 Command.Retain retain = (Command.Retain) command;
                 yield out.number(RETAIN).list(retain.groups(), out::text).number(retain.retiredGeneration());
@@ -155,6 +163,7 @@ public final class CommandCodec {
             case RESTATE -> new Command.Restate(group, in.bytes());
             case RESTATE_PART -> new Command.RestatePart(group, in.bytes());
             case REPLACE -> readReplace(group, in);
+            case SUBSCRIBE -> new Command.Subscribe(group, readProfile(in), Subscription.read(in), in.number());
             case RETAIN -> new Command.Retain(in.list(in::text), in.number());
             case LEAVE -> new Command.Leave(group, in.text(), in.number(), in.constant(Command.Cause.values()));
             case ASSIGN ->

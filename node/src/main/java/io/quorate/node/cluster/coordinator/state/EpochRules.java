@@ -23,7 +23,8 @@ public final class EpochRules {
             return Optional.of(GroupRefusals.gone(
                     group, new Member.Profile(sender.memberId(), sender.instanceId(), "", List.of(), 0, 0)));
         }
-        if (group.kind != Kind.CLASSIC || member.status() != Member.Status.ACTIVE) {
+        if ((group.kind != Kind.CLASSIC && member.subscription().isEmpty())
+                || member.status() != Member.Status.ACTIVE) {
             return Optional.of(GroupRefusals.unknownMember(group.name(), member.id()));
         }
         return member.joinedIn() <= sender.epoch() && sender.epoch() <= group.generation
@@ -32,7 +33,27 @@ public final class EpochRules {
     }
 
     static Optional<Refusal> whyNoCommit(Group group, Sender sender, Collection<Long> partitions) {
-        return whyNoMember(group, sender).or(() -> whyNoClassicCommit(group, sender));
+        return whyNoMember(group, sender)
+                .or(() -> group.kind == Kind.CLASSIC
+                        ? whyNoClassicCommit(group, sender)
+                        : whyNotOwner(group, sender, partitions));
+    }
+
+    /**
+     * An old epoch is good for the partitions that the member has had since. So a commit does not fail because others
+     * come and go. With the present epoch, it may also commit where nobody owns anything.
+     */
+    private static Optional<Refusal> whyNotOwner(Group group, Sender sender, Collection<Long> partitions) {
+        for (long partition : partitions) {
+            Group.Ownership owner = group.owners().get(partition);
+            boolean entitled = owner == null
+                    ? sender.epoch() == group.generation
+                    : owner.member().equals(sender.memberId()) && owner.grantedIn() <= sender.epoch();
+            if (!entitled) {
+                return Optional.of(GroupRefusals.staleEpoch(group, sender));
+            }
+        }
+        return Optional.empty();
     }
 
     private static Optional<Refusal> whyNoClassicCommit(Group group, Sender sender) {

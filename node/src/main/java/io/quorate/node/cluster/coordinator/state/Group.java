@@ -107,6 +107,12 @@ public final class Group {
         return all;
     }
 
+    /** Whether the members use Kafka's consumer group protocol. All do, or none. */
+    public boolean hasSubscribers() {
+        return !members.isEmpty()
+                && members.values().iterator().next().subscription().isPresent();
+    }
+
     /** Returns the newest member with this instance id; empty for the empty id. */
     public Optional<Member> instance(String instanceId) {
         return instanceId.isEmpty()
@@ -131,17 +137,16 @@ public final class Group {
     }
 
     void put(Member member) {
-        if (members.put(member.id(), member) == null) {
-            usage.members++;
-            usage.textBytes += member.profile().textBytes();
-        }
+        Member before = members.put(member.id(), member);
+        usage.members += before == null ? 1 : 0;
+        usage.textBytes += member.textBytes() - (before == null ? 0 : before.textBytes());
     }
 
     void remove(Member member) {
         members.remove(member.id());
         Round.Seat seat = seats.remove(member.id());
         usage.members--;
-        usage.textBytes -= member.profile().textBytes() + (seat == null ? 0 : seat.textBytes());
+        usage.textBytes -= member.textBytes() + (seat == null ? 0 : seat.textBytes());
     }
 
     void put(String member, Round.Seat seat) {

@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.coordinator.state;
 
 import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -97,7 +98,7 @@ public final class GroupRefusals {
 
     static Refusal staleEpoch(Group group, OffsetApi.Sender sender) {
         return of(
-                Reason.FENCED,
+                group.kind() == Kind.CLASSIC ? Reason.FENCED : Reason.NOT_OWNER,
                 group.name(),
                 "is in generation " + group.generation() + ", and the epoch " + sender.epoch() + " of member "
                         + sender.memberId() + " does not entitle it; get the member's present partitions");
@@ -119,6 +120,29 @@ public final class GroupRefusals {
 
     public static Refusal rebalancing(Group group) {
         return of(Reason.REBALANCING, group.name(), "has gone on to another generation; join again");
+    }
+
+    /** The protocols differ in when a member loses its partitions, so one group has members of only one of them. */
+    static Refusal otherProtocol(Group group) {
+        String managed = group.hasSubscribers() ? "Kafka's protocol \"consumer\" (KIP-848)" : "Quorate's own protocol";
+        return conflict(
+                group,
+                "that use " + (group.kind() == Kind.CLASSIC ? "Kafka's protocol \"classic\"" : managed)
+                        + ", which cannot be mixed with another one");
+    }
+
+    public static Refusal notManaged(String group) {
+        return of(Reason.UNKNOWN_GROUP, group, "is a classic group, not one of Kafka's protocol \"consumer\"");
+    }
+
+    static Refusal unreleased(Group group, Member holder) {
+        return of(
+                Reason.MEMBER_FENCED,
+                group.name(),
+                "has a member with the instance id \"" + holder.profile().instanceId()
+                        + "\"; stop that process, or wait up to "
+                        + holder.profile().sessionMillis()
+                        + " ms if it has crashed");
     }
 
     /** The refusal of a leader's own decision that another command has overtaken. */

@@ -175,7 +175,7 @@ public final class GroupStateMachine implements StateMachine {
         }
         boolean creates =
                 switch (command.kind()) {
-                    case JOIN, CLASSIC_JOIN, COMMIT, REPLACE, RESET -> true;
+                    case JOIN, SUBSCRIBE, CLASSIC_JOIN, COMMIT, REPLACE, RESET -> true;
                     case RESTATE,
                             RESTATE_PART,
                             RETAIN,
@@ -209,6 +209,7 @@ public final class GroupStateMachine implements StateMachine {
                 Command.Join join = (Command.Join) command;
                 yield ManagedRules.join(group, join.member(), join.formerIds());
             }
+            case SUBSCRIBE -> ManagedRules.subscribe(group, (Command.Subscribe) command);
             case ASSIGN -> ManagedRules.assign(group, (Command.Assign) command);
             case RELEASE -> ManagedRules.release(group, (Command.Release) command);
             case CLASSIC_JOIN -> ClassicRules.join(group, (Command.ClassicJoin) command);
@@ -239,12 +240,12 @@ public final class GroupStateMachine implements StateMachine {
         if (member == null || leave.joinedIn() != 0 && leave.joinedIn() != member.joinedIn()) {
             return Effect.unchanged(group);
         }
-        if (group.kind == Kind.MANAGED) {
-            return ManagedRules.leave(group, member, leave.cause());
-        }
-        Result<Effect> left = ClassicRules.leave(group, member);
+        boolean ofKafka = group.kind == Kind.CLASSIC || member.subscription().isPresent();
+        Result<Effect> left = group.kind == Kind.MANAGED
+                ? ManagedRules.leave(group, member, leave.cause())
+                : ClassicRules.leave(group, member);
         // Kafka's tools make a group for each run. Kept for a week, these would fill the coordinator.
-        return group.members().isEmpty() && group.offsets().isEmpty() ? delete(group) : left;
+        return ofKafka && group.members().isEmpty() && group.offsets().isEmpty() ? delete(group) : left;
     }
 
     private static Result<Effect> forget(Group group, List<Long> partitions) {

@@ -26,8 +26,8 @@ final class ManagedRules {
     private ManagedRules() {}
 
     static Result<Effect> join(Group group, Member.Profile profile, List<String> formerIds) {
-        if (group.kind != Kind.MANAGED && !group.members().isEmpty()) {
-            return new Result.Refused<>(GroupRefusals.conflict(group, "that assign the partitions themselves"));
+        if ((group.kind != Kind.MANAGED && !group.members().isEmpty()) || group.hasSubscribers()) {
+            return new Result.Refused<>(GroupRefusals.otherProtocol(group));
         }
         if (group.members().containsKey(profile.id())) {
             return Effect.unchanged(group);
@@ -48,6 +48,56 @@ final class ManagedRules {
         group.put(new Member(profile, group.generation, Status.ACTIVE));
         predecessor.ifPresent(earlier -> replace(group, earlier));
         return Effect.changed(group);
+    }
+
+    /** A member that joins again keeps its partitions, because it may only have missed an answer. */
+    static Result<Effect> subscribe(Group group, Command.Subscribe subscribe) {
+        Member.Profile profile = subscribe.member();
+        Optional<Member> known = Optional.ofNullable(group.members().get(profile.id()));
+        Optional<Member> predecessor = group.instance(profile.instanceId()).filter(other -> known.isEmpty());
+        Member member = new Member(
+                profile,
+                known.map(Member::joinedIn).orElse(group.generation + 1),
+                Status.ACTIVE,
+                Optional.of(subscribe.wishes()));
+        Optional<Refusal> refusal = whyNotSubscribed(group, subscribe, known)
+                .or(() -> predecessor
+                        .filter(earlier -> earlier.status() != Status.AWAY)
+                        .map(earlier -> GroupRefusals.unreleased(group, earlier)))
+                .or(() -> known.or(() -> predecessor).isPresent()
+                        ? Optional.empty()
+                        : group.usage().whyNoMember(group))
+                .or(() -> group.usage()
+                        .whyNoText(
+                                group,
+                                member.textBytes()
+                                        - known.map(Member::textBytes).orElse(0L)));
+        if (refusal.isPresent()) {
+            return new Result.Refused<>(refusal.get());
+        }
+        if (known.equals(Optional.of(member))) {
+            return Effect.unchanged(group);
+        }
+        group.kind = Kind.MANAGED;
+        group.generation++;
+        group.put(member);
+        predecessor.ifPresent(earlier -> replace(group, earlier));
+        return Effect.changed(group);
+    }
+
+    private static Optional<Refusal> whyNotSubscribed(
+            Group group, Command.Subscribe subscribe, Optional<Member> known) {
+        Member.Profile profile = subscribe.member();
+        if (subscribe.joinedIn() != 0
+                && known.filter(member -> member.joinedIn() == subscribe.joinedIn() && member.status() == Status.ACTIVE)
+                        .isEmpty()) {
+            return Optional.of(GroupRefusals.gone(group, profile));
+        }
+        if (!group.members().isEmpty() && !group.hasSubscribers()) {
+            return Optional.of(GroupRefusals.otherProtocol(group));
+        }
+        return known.filter(member -> !member.profile().instanceId().equals(profile.instanceId()))
+                .map(member -> GroupRefusals.otherProfile(group.name(), member.id()));
     }
 
     private static void replace(Group group, Member predecessor) {

@@ -2,15 +2,21 @@
 package io.quorate.node.cluster.coordinator.state;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A member of a consumer group.
  *
  * @param joinedIn the first generation of the member; it tells the member from an earlier one with the same id
+ * @param subscription present if the member uses Kafka's consumer group protocol
  */
-public record Member(Profile profile, long joinedIn, Status status) {
+public record Member(Profile profile, long joinedIn, Status status, Optional<Subscription> subscription) {
+    public Member(Profile profile, long joinedIn, Status status) {
+        this(profile, joinedIn, status, Optional.empty());
+    }
+
     /**
-     * The member's own statement about itself. It never changes.
+     * The member's own statement about itself. Only Kafka's members change it.
      *
      * @param instanceId empty unless the member is static
      * @param topics sorted; empty in a classic group whose members are no consumers
@@ -44,6 +50,10 @@ public record Member(Profile profile, long joinedIn, Status status) {
     }
 
     Member with(Status next) {
-        return new Member(profile, joinedIn, next);
+        return new Member(profile, joinedIn, next, subscription);
+    }
+
+    long textBytes() {
+        return profile.textBytes() + subscription.map(Subscription::textBytes).orElse(0L);
     }
 }

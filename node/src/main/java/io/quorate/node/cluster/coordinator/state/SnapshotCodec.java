@@ -9,6 +9,7 @@ import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.raft.log.Payload;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Encodes the state of a coordinator: the version, the highest generation of a deleted group, and a list of groups.
@@ -44,6 +45,10 @@ final class SnapshotCodec {
         out.list(group.members().values(), member -> {
             CommandCodec.writeProfile(out, member.profile());
             out.number(member.joinedIn()).constant(member.status());
+            if (isWide) {
+                out.flag(member.subscription().isPresent());
+                member.subscription().ifPresent(wishes -> wishes.write(out));
+            }
         });
         out.list(group.seats().entrySet(), entry -> {
             Round.Seat seat = entry.getValue();
@@ -83,8 +88,11 @@ final class SnapshotCodec {
         group.kind = in.flag() ? Kind.CLASSIC : Kind.MANAGED;
         group.usedMillis = in.number();
         group.round = new Round(in.constant(Round.Phase.values()), in.text(), in.text(), in.text(), in.number());
-        in.each(() ->
-                group.put(new Member(CommandCodec.readProfile(in), in.number(), in.constant(Member.Status.values()))));
+        in.each(() -> group.put(new Member(
+                CommandCodec.readProfile(in),
+                in.number(),
+                in.constant(Member.Status.values()),
+                isWide && in.flag() ? Optional.of(Subscription.read(in)) : Optional.empty())));
         in.each(() -> group.put(
                 readMemberId(in, group), new Round.Seat(CommandCodec.readProtocols(in), in.flag(), in.bytes())));
         in.each(() -> group.put(in.number(), new Ownership(readMemberId(in, group), in.number(), in.number())));

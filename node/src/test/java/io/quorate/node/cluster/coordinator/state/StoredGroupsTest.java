@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.HeartbeatApi.Strategy;
 import io.quorate.node.api.OffsetApi.Sender;
 import io.quorate.node.cluster.coordinator.state.Command.Cause;
 import io.quorate.node.cluster.coordinator.state.Command.Grant;
@@ -20,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -114,6 +116,24 @@ class StoredGroupsTest {
         state.restore(snapshot);
         assertEquals(snapshot, state.snapshot());
         assertTrue(HexFormat.of().formatHex(snapshot.toByteArray()).matches("02.*000004010170"));
+    }
+
+    @Test
+    @DisplayName("of version 2 keep the wishes of Kafka's members, and count their text")
+    void subscription() {
+        Subscription wishes = new Subscription(List.of("t"), "p", Optional.of(Strategy.RANGE), "r");
+        Command join = new Command.Subscribe("g", new Member.Profile("m", "", "", List.of("t"), 1, 2), wishes, 0);
+        assertEquals(
+                "016715" + "016d00000101740102" + "010174017001010172" + "00",
+                HexFormat.of().formatHex(CommandCodec.encode(join).toByteArray()));
+        state.widen().accepts(new Command.Subscribe(GROUP, profile("a", ""), Subscription.NONE, 0));
+        state.accepts(new Command.Subscribe(GROUP, profile("a", ""), wishes, 2));
+        long textBytes = state.group().usage().textBytes;
+
+        state.restore(state.snapshot());
+
+        assertEquals(Optional.of(wishes), state.group().members().get("a").subscription());
+        assertEquals(textBytes, state.group().usage().textBytes);
     }
 
     @Test
