@@ -246,7 +246,10 @@ class PlacementsTest {
                         .partitionResult()
                         .get(0);
 
-                assertEquals(0, result.errorCode(), result::toString);
+                // The nodes also hand over by themselves, and may be first.
+                assertTrue(
+                        result.errorCode() == 0 || result.errorCode() == Errors.ELECTION_NOT_NEEDED.code(),
+                        result::toString);
                 assertEquals(preferred, cluster.leader("elected", 0).id());
             }
         }

@@ -229,10 +229,11 @@ final class RequestRouter implements NodeApi {
     @Override
     public void changeCluster(ClusterChange change, Consumer<Result<ClusterChange.Accepted>> answer) {
         if (change instanceof ClusterChange.ElectLeader elect) {
-            answer.accept(guarded(() -> withReplica(elect.partition(), replica -> metadata.registry()
+            // The preference may have changed a moment ago.
+            whenCurrent(() -> answer.accept(guarded(() -> withReplica(elect.partition(), replica -> metadata.registry()
                     .findPartition(elect.partition())
                     .flatMap(state -> LeaderBalancer.handOverNow(
-                            replica.replica(), state.replicas().get(0))))));
+                            replica.replica(), state.replicas().get(0)))))));
         } else {
             change(answer, () -> metadata.change(change, result -> tell(answer, result)));
         }

@@ -58,6 +58,7 @@ final class LeaderElections {
             return;
         }
         Lookups.plan(
+                host.loop(),
                 request,
                 Actions.PLAN_ELECTIONS,
                 this::plan,

@@ -26,7 +26,9 @@ record LogDirs(Protocol.Host host) {
 
     void describe(Request<DescribeLogDirsRequestData> request) {
         DescribeLogDirsResponseData response = new DescribeLogDirsResponseData();
-        request.<DescribeLogDirsResult>enter(
+        Lookups.<DescribeLogDirsResult>enter(
+                host.loop(),
+                request,
                 Actions.DESCRIBE_LOG_DIRS,
                 (grant, answer) -> answer.accept(Lookups.topology(grant).flatMap(topology -> Lookups.cluster(grant)
                         .map(view -> directoryOf(view, topology, request.body())))),

@@ -36,7 +36,9 @@ record RecordDeletion(Protocol.Host host) {
                         .setPartitionIndex(asked.partitionIndex())
                         .setLowWatermark(-1);
                 results.partitions().add(result);
-                steps.add(done -> request.<Marks>enter(
+                steps.add(done -> Lookups.<Marks>enter(
+                        host.loop(),
+                        request,
                         Actions.trim(topic.name())
                                 .withRequest(
                                         request.heapBytes(),

@@ -43,7 +43,9 @@ record RegistryQuorum(Protocol.Host host) {
             request.answer(refused(Refusal.of(Reason.UNKNOWN_PARTITION, "the only quorum is partition 0 of " + TOPIC)));
             return;
         }
-        request.<DescribeClusterRequest>enter(
+        Lookups.<DescribeClusterRequest>enter(
+                host.loop(),
+                request,
                 Actions.DESCRIBE_QUORUM,
                 (grant, answer) -> answer.accept(new Result.Ok<>(FROM_LEADER)),
                 allowed -> allowed.ifOkOrElse(

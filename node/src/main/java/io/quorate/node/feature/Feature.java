@@ -74,6 +74,9 @@ public enum Feature {
     /** A topic's name may have more than 200 characters. */
     LONG_TOPIC_NAMES(2),
 
+    /** The registry stores settings of the whole cluster. */
+    CLUSTER_SETTINGS(2),
+
     /** The number of a topic's replicas can change. */
     REPLICA_COUNT(2);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster;
 
+import io.quorate.node.api.TopicSettings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -44,6 +45,19 @@ class ClusterSettingsTest {
             assertEquals(3, settings.replicationFactor());
             assertFalse(settings.createsTopicsAutomatically());
         }
+    }
+
+    @Test
+    @DisplayName("are refused while a node runs an older release, like a topic's retention of -1")
+    void olderRelease() {
+        VirtualCluster old = FeatureLevelTest.ofTheFirstRelease(3);
+        old.topic("t");
+
+        Refusal ofCluster = old.change(new ClusterChange.AlterSettings(Map.of("num.partitions", "2"), false)).refusal();
+        Refusal ofTopic = old.alter("t", new TopicSettings.Change(Map.of("retention.ms", "-1")), 0).refusal();
+
+        assertEquals(Refusal.Reason.FEATURE_NOT_ENABLED, ofCluster.reason());
+        assertEquals(Refusal.Reason.FEATURE_NOT_ENABLED, ofTopic.reason());
     }
 
     @Test

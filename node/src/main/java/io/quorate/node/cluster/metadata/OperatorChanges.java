@@ -301,7 +301,7 @@ final class OperatorChanges {
 
     private void alterSettings(Map<String, String> values, boolean dryRun, Request request) {
         String copies = values.getOrDefault(ClusterSettings.REPLICATION_FACTOR.name(), "");
-        Optional<Refusal> refusal = features.whyNotOn(Feature.TOPIC_SETTINGS, "settings of the cluster")
+        Optional<Refusal> refusal = features.whyNotOn(Feature.CLUSTER_SETTINGS, "settings of the cluster")
                 .or(() -> copies.isEmpty()
                         ? Optional.empty()
                         : EnoughNodes.forRequest(
