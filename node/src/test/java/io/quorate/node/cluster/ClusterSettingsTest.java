@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster;
 
-import io.quorate.node.api.TopicSettings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterSettings;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TopicSettings;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -53,8 +53,10 @@ class ClusterSettingsTest {
         VirtualCluster old = FeatureLevelTest.ofTheFirstRelease(3);
         old.topic("t");
 
-        Refusal ofCluster = old.change(new ClusterChange.AlterSettings(Map.of("num.partitions", "2"), false)).refusal();
-        Refusal ofTopic = old.alter("t", new TopicSettings.Change(Map.of("retention.ms", "-1")), 0).refusal();
+        Refusal ofCluster = old.change(new ClusterChange.AlterSettings(Map.of("num.partitions", "2"), false))
+                .refusal();
+        Refusal ofTopic = old.alter("t", new TopicSettings.Change(Map.of("retention.ms", "-1")), 0)
+                .refusal();
 
         assertEquals(Refusal.Reason.FEATURE_NOT_ENABLED, ofCluster.reason());
         assertEquals(Refusal.Reason.FEATURE_NOT_ENABLED, ofTopic.reason());
