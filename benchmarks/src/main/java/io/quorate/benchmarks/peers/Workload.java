@@ -14,6 +14,9 @@ record Workload(Pace pace, int partitions) {
     /** More than a node keeps in its own memory, and less than the page cache holds. */
     private static final int RECORDS_TO_READ = 200_000;
 
+    /** So many that the batches of 100 partitions are large, and every log is filled within seconds. */
+    private static final int IN_FLIGHT_TO_FILL = 10_000;
+
     enum Pace {
         FULL("1,000 in flight"),
         STEADY("2,000 per second"),
@@ -45,7 +48,7 @@ record Workload(Pace pace, int partitions) {
             case SINGLE -> percentiles(load.latenciesMillis(length));
             case READ -> {
                 while (load.appended() < RECORDS_TO_READ) {
-                    load.recordsPerSecond(IN_FLIGHT, Duration.ofMillis(100));
+                    load.recordsPerSecond(IN_FLIGHT_TO_FILL, Duration.ofMillis(100));
                 }
                 yield Map.of("records/s", kafkas(client).readPerSecond(length));
             }
