@@ -129,6 +129,22 @@ class SecurityVerbsTest {
         says(0, "admin", "read @audit/0@0 --follow -n 1");
     }
 
+    @Test
+    @DisplayName("the rules that Kafka's tools write are listed and removed like others")
+    void kafkaRules() throws Exception {
+        newUser("kim");
+        String transaction = "kim --allow write --transaction-prefix pay";
+        String cluster = "kim --allow idempotent_write --cluster";
+        ok("acl add " + transaction);
+        ok("acl add " + cluster);
+
+        says(0, "kim\tallow\twrite\ttransaction-prefix\tpay\n", "acl list kim");
+        says(0, "kim\tallow\tidempotent_write\tcluster", "acl list kim");
+        ok("acl remove " + transaction);
+        ok("acl remove " + cluster);
+        assertEquals("", ok("acl list kim"));
+    }
+
     private static String remedyIn(String explanation) {
         return explanation
                 .substring(explanation.lastIndexOf("quorate acl") + "quorate ".length())

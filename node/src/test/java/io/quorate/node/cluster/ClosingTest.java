@@ -7,6 +7,7 @@ import static io.quorate.node.cluster.SecuredCluster.follower;
 import static io.quorate.node.cluster.SecuredCluster.security;
 import static io.quorate.node.cluster.SecuredCluster.serves;
 import static io.quorate.node.cluster.SecuredCluster.start;
+import static io.quorate.node.cluster.security.AccessChanges.add;
 import static io.quorate.node.cluster.security.AccessChanges.administrator;
 import static io.quorate.node.cluster.security.AccessChanges.user;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -16,11 +17,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.cluster.security.FirstAdministrator;
+import io.quorate.node.cluster.security.Password;
+import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.log.Payload;
 import io.quorate.raft.message.AppendAccepted;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -46,6 +55,44 @@ class ClosingTest {
         assertAlways(cluster, 3_000, "strangers stay out", () -> cluster.all().stream()
                 .noneMatch(node -> serves(node, "")));
         assertTrue(allServe("root"));
+    }
+
+    @Test
+    @DisplayName("stores nothing for SCRAM or Kafka's rules at feature level 1, and agrees on one secret at level 2")
+    void levelTwo() {
+        cluster.network()
+                .speak((from, to, message) ->
+                        message instanceof PeerMessage.Status status ? GroupOffsetsTest.atLevelOne(status) : message);
+        Password both = new Password(
+                Payload.utf8("id"),
+                Stream.of(Scram.Hash.values())
+                        .map(hash -> Scram.decoy(hash, new byte[1]))
+                        .toList());
+        SecuritySetup setup =
+                new SecuritySetup(Optional.of(new FirstAdministrator("root", both)), SecuritySetup.NONE.ports());
+        cluster.all()
+                .forEach(node -> start(
+                        node,
+                        setup.withSecret(bytes -> bytes[0] = (byte) node.id().value())));
+        cluster.await("the administrator", () -> allServe("root"));
+        cluster.run(1_000);
+        List<AccessChange> newer =
+                List.of(new AccessChange.SetPassword("root", both, false), add("allow root CREATE CLUSTER"));
+
+        newer.forEach(change -> assertEquals(
+                Reason.FEATURE_NOT_ENABLED, change(cluster, change).refusal().reason()));
+        assertEquals(Set.of(Optional.empty()), secrets());
+
+        cluster.network().speak((from, to, message) -> message);
+        cluster.await("a secret", () -> !secrets().contains(Optional.empty()));
+        assertEquals(1, secrets().size());
+        newer.forEach(change -> assertEquals(1, change(cluster, change).value()));
+    }
+
+    private Set<Optional<Payload>> secrets() {
+        return cluster.all().stream()
+                .map(node -> security(node).state().secret())
+                .collect(Collectors.toSet());
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.security.AuditEvent;
 import io.quorate.node.cluster.security.AuditEvent.Outcome;
 import io.quorate.node.cluster.security.Decision;
+import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.door.login.Credentials;
 import io.quorate.node.door.login.Identity;
@@ -74,7 +75,7 @@ public final class Caller {
     private final Tenant tenant;
     private final Pace pace;
 
-    /** The action for which the caller has logged in. It names the caller's permits in the audit log. */
+    /** The action for which the caller has logged in. */
     private final Action.Kind opening;
 
     private Credentials credentials;
@@ -377,11 +378,20 @@ public final class Caller {
             permits.add(permit);
             all.watch(this);
             check(
-                    opening,
+                    actionOfPermit(right),
                     () -> objectionToRequest(List.of(right)),
                     2L * right.resource().name().length(),
                     then);
         }
+    }
+
+    /** Names a permit in the audit log. The opening of a whole connection would not say what was refused. */
+    private Action.Kind actionOfPermit(Right right) {
+        if (opening.charge() != Charge.CONNECTION) {
+            return opening;
+        }
+        String topic = right.resource().name();
+        return (right.operation() == Operation.WRITE ? Actions.append(topic) : Actions.read(topic)).kind;
     }
 
     void release(Permit permit) {
@@ -436,8 +446,8 @@ public final class Caller {
         }
         Map<Right, Optional<Refusal>> verdicts = new LinkedHashMap<>();
         for (Permit permit : List.copyOf(permits)) {
-            permit.revokeIf(granted ->
-                    verdicts.computeIfAbsent(granted, right -> enforce(opening, objectionTo(List.of(right)))));
+            permit.revokeIf(granted -> verdicts.computeIfAbsent(
+                    granted, right -> enforce(actionOfPermit(right), objectionTo(List.of(right)))));
         }
         Optional<Refusal> lost = enforce(opening, objectionTo(rights));
         for (Action action : lasting) {

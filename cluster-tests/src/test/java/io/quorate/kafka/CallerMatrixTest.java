@@ -1,0 +1,348 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+
+import io.quorate.client.security.NewUser;
+import io.quorate.client.security.Operation;
+import io.quorate.client.security.Resource;
+import io.quorate.client.security.Rule;
+import io.quorate.kafka.ApiRights.Row;
+import io.quorate.live.Await;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
+import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.ListConfigResourcesRequestData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.TestMethodOrder;
+
+@Tag("kafka")
+@DisplayName("The Kafka port of a cluster whose security is on")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class CallerMatrixTest {
+    /** A node records 20 different refusals of one address in a second, and only counts the others. */
+    private static final int REFUSALS_AT_ONCE = 16;
+
+    private static final Set<Errors> DENIALS = Set.of(
+            Errors.TOPIC_AUTHORIZATION_FAILED, Errors.GROUP_AUTHORIZATION_FAILED, Errors.CLUSTER_AUTHORIZATION_FAILED);
+
+    /** Responses have their errors at many depths. Their text shows them all. */
+    private static final Pattern ERROR = Pattern.compile("errorCode=(-?\\d+)");
+
+    /** One connection for each set of rights. */
+    private static final Map<List<String>, RawClient> USERS = new LinkedHashMap<>();
+
+    private static SecuredKafka kafka;
+    private static RawClient admin;
+    private static Uuid orders;
+    private static Uuid secret;
+    private static List<Row> rows;
+
+    @BeforeAll
+    static void start() {
+        kafka = new SecuredKafka(1);
+        admin = kafka.connectAs("admin");
+        orders = create("orders");
+        secret = create("secret");
+        rows = ApiRights.rows(orders);
+        for (ApiMessage commit : List.of(
+                ApiRights.commit("mixed", "orders", orders),
+                ApiRights.commit("mixed", "secret", secret),
+                ApiRights.commit("secret", "orders", orders))) {
+            Await.until("the group has an offset", SecuredKafka.LIMIT, () -> errorsIn(ask(admin, commit))
+                    .isEmpty());
+        }
+    }
+
+    @AfterAll
+    static void stop() {
+        USERS.values().forEach(RawClient::close);
+        admin.close();
+        kafka.close();
+    }
+
+    @Test
+    @DisplayName("advertises only the APIs whose rights are listed")
+    void everyApi() {
+        Set<ApiMessageType> listed = Stream.concat(
+                        ApiRights.BEFORE_LOGIN.stream(), rows.stream().map(Row::api))
+                .collect(Collectors.toSet());
+
+        assertEquals(
+                List.of(),
+                advertised().stream().filter(api -> !listed.contains(api)).toList());
+    }
+
+    /** It runs first, because the refusals of the other tests would use up the records of its first second. */
+    @Test
+    @Order(1)
+    @DisplayName("records a refusal of each API in the audit log, with user, certificate and resource")
+    void audits() {
+        List<Row> guarded = rows.stream().filter(row -> !row.rights().isEmpty()).toList();
+        for (int first = 0; first < guarded.size(); first += REFUSALS_AT_ONCE) {
+            List<Row> batch = guarded.subList(first, Math.min(first + REFUSALS_AT_ONCE, guarded.size()));
+            for (Row row : batch) {
+                String user = "user" + rows.indexOf(row);
+                kafka.security.createUser(NewUser.named(user));
+                try (RawClient client = kafka.connectAs(user)) {
+                    ask(client, row.sample().apply(newestOf(row.api())));
+                }
+            }
+            for (Row row : batch) {
+                String name =
+                        ApiRights.allow("", row.rights().get(0)).resource().name();
+                kafka.awaitAudit("refused", "\"user" + rows.indexOf(row) + "\"", "certificate ", name);
+            }
+        }
+        assertEquals(List.of(), kafka.audited("refused", "\"Connect\""), "a record names what was refused");
+    }
+
+    @TestFactory
+    @DisplayName("serves only the callers with the right, in each version:")
+    Stream<DynamicTest> callers() {
+        return rows.stream()
+                .map(row -> dynamicTest(row.toString(), () -> {
+                    try (RawClient stranger = kafka.connect()) {
+                        stranger.send(row.sample().apply(newestOf(row.api())), newestOf(row.api()));
+                        assertTrue(stranger.isClosedByNode(), "a caller without a login gets no answer");
+                    }
+                    for (int version : admin.versionsOf(row.api())) {
+                        for (String missing : row.rights()) {
+                            List<String> others = row.rights().stream()
+                                    .filter(right -> !right.equals(missing))
+                                    .toList();
+                            assertDenied(row, version, user(List.of()));
+                            assertDenied(row, version, user(others));
+                        }
+                        assertServed(row, version, user(row.rights()));
+                        assertServed(row, version, admin);
+                    }
+                }));
+    }
+
+    private static void assertDenied(Row row, int version, RawClient caller) {
+        ApiMessage answer = caller.call(row.sample().apply(version), version, ApiMessage.class);
+        // These versions have no place for an error. Kafka's answer is empty too.
+        boolean silent = row.api() == ApiMessageType.DESCRIBE_LOG_DIRS && version < 3;
+        assertTrue(silent || isDenial(answer), "version " + version + ": " + answer);
+        assertFalse(answer.toString().contains("secret"), "version " + version + ": " + answer);
+    }
+
+    private static void assertServed(Row row, int version, RawClient caller) {
+        ApiMessage answer = caller.call(row.sample().apply(version), version, ApiMessage.class);
+        assertFalse(isDenial(answer), "version " + version + ": " + answer);
+    }
+
+    @Test
+    @DisplayName("names no hidden topic or group in any answer")
+    void hidesNames() {
+        byte[] subscription =
+                Utils.toArray(ConsumerProtocol.serializeSubscription(new Subscription(List.of("orders", "secret"))));
+        assertEquals(Set.of(), errorsIn(admin.call(ApiRights.join("classic", "", subscription), 3, ApiMessage.class)));
+        RawClient ann = user(List.of(
+                "read topic orders",
+                "describe group mixed",
+                "describe group classic",
+                "describe group modern",
+                "describe_configs cluster"));
+        List<ApiMessage> questions = List.of(
+                new MetadataRequestData().setTopics(null),
+                new ListGroupsRequestData(),
+                new DescribeGroupsRequestData().setGroups(List.of("classic")),
+                new OffsetFetchRequestData()
+                        .setGroups(List.of(new OffsetFetchRequestData.OffsetFetchRequestGroup()
+                                .setGroupId("mixed")
+                                .setTopics(null))),
+                new ListConfigResourcesRequestData(),
+                new ConsumerGroupDescribeRequestData().setGroupIds(List.of("modern")));
+        ask(admin, ApiRights.heartbeat("modern").setSubscribedTopicNames(List.of("orders", "secret")));
+        String asBytes = Arrays.toString("secret".chars().toArray()).replaceAll("[\\[\\]]", "");
+        Pattern hidden = Pattern.compile("secret|@audit|@groups|" + Pattern.quote(secret.toString()) + "|" + asBytes);
+
+        for (ApiMessage question : questions) {
+            assertTrue(hidden.matcher(ask(admin, question).toString()).find(), question.toString());
+            ApiMessage seen = ask(ann, question);
+            assertEquals(Set.of(), errorsIn(seen));
+            assertFalse(hidden.matcher(seen.toString()).find(), seen.toString());
+        }
+    }
+
+    @Test
+    @DisplayName("refuses a hidden topic like a missing one, and does not tell the name that belongs to an id")
+    void hidesExistence() {
+        RawClient ben = user(List.of("all group shop"));
+        for (Row row : rows.stream().filter(row -> !row.rights().isEmpty()).toList()) {
+            int version = admin.versionsOf(row.api())[0];
+            assertEquals(
+                    answerAbout("secret", ben, row, version),
+                    answerAbout("absent", ben, row, version).replace("absent", "secret"),
+                    row.toString());
+        }
+
+        for (ApiMessage byId : List.of(
+                ApiRights.produce("", secret),
+                ApiRights.fetch("", secret, 0),
+                ApiRights.commit("shop", "", secret),
+                new MetadataRequestData()
+                        .setTopics(List.of(new MetadataRequestData.MetadataRequestTopic().setTopicId(secret))),
+                new DeleteTopicsRequestData()
+                        .setTopics(List.of(new DeleteTopicsRequestData.DeleteTopicState().setTopicId(secret))))) {
+            ApiMessage answer = ask(ben, byId);
+            assertTrue(isDenial(answer) && !answer.toString().contains("secret"), answer.toString());
+        }
+    }
+
+    /** Sends the sample with another topic, whose name is as long. */
+    private static String answerAbout(String topic, RawClient caller, Row row, int version) {
+        String frame = new String(caller.frameOf(row.sample().apply(version), version), ISO_8859_1);
+        caller.write(frame.replace("orders", topic).getBytes(ISO_8859_1));
+        return new String(caller.readFrame(), ISO_8859_1).substring(Integer.BYTES);
+    }
+
+    @Test
+    @DisplayName("gives a member that subscribes by a pattern only the topics that it may describe")
+    void pattern() {
+        RawClient cleo = user(List.of("read group wide", "read topic orders"));
+        ConsumerGroupHeartbeatRequestData beat = ApiRights.heartbeat("wide").setSubscribedTopicRegex(".*");
+
+        // A new group waits a moment for further members before it assigns anything.
+        List<Uuid> assigned = Await.value("the member has topics", SecuredKafka.LIMIT, () -> {
+            var answer = (ConsumerGroupHeartbeatResponseData) ask(cleo, beat);
+            beat.setMemberEpoch(answer.memberEpoch());
+            return Optional.of(answer.assignment().topicPartitions().stream()
+                            .map(topic -> topic.topicId())
+                            .toList())
+                    .filter(topics -> !topics.isEmpty());
+        });
+
+        assertEquals(List.of(orders), assigned);
+    }
+
+    @Test
+    @DisplayName("lets a user without rights on the cluster list only its own ACLs")
+    void ownAcls() {
+        kafka.security.createUser(NewUser.named("dan"));
+        kafka.security.addRules(List.of(
+                ApiRights.allow("dan", "read topic orders"),
+                Rule.deny("dan", Operation.ALL, Resource.topic("secret"))));
+
+        try (RawClient dan = kafka.connectAs("dan")) {
+            String own = ask(dan, ApiRights.describeAcls("User:dan")).toString();
+            assertTrue(own.contains("orders") && !own.contains("secret"), own);
+            assertTrue(isDenial(ask(dan, ApiRights.describeAcls("User:admin"))));
+        }
+    }
+
+    @Test
+    @DisplayName(
+            "refuses a producer and a waiting fetch within five seconds of a lost right, and cuts off a deleted user")
+    void revokes() {
+        Uuid id = create("busy");
+        kafka.security.createUser(NewUser.named("eve"));
+        List<Rule> rights = List.of(ApiRights.allow("eve", "all topic busy"));
+        kafka.security.addRules(rights);
+        try (RawClient producer = kafka.connectAs("eve");
+                RawClient consumer = kafka.connectAs("eve")) {
+            assertEquals(Set.of(), errorsIn(ask(producer, ApiRights.produce("busy", id))));
+            assertEquals(Set.of(), errorsIn(ask(consumer, ApiRights.fetch("busy", id, 0))));
+            consumer.send(
+                    ApiRights.fetch("busy", id, 1).setMinBytes(1).setMaxWaitMs(25_000), newestOf(ApiMessageType.FETCH));
+
+            kafka.security.removeRules(rights);
+
+            assertTimeout(Duration.ofSeconds(5), () -> {
+                assertTrue(isDenial(consumer.receive(ApiMessage.class)));
+                assertTrue(isDenial(ask(producer, ApiRights.produce("busy", id))));
+            });
+            kafka.security.deleteUser("eve");
+            assertTimeout(
+                    Duration.ofSeconds(5), () -> assertTrue(producer.isClosedByNode() && consumer.isClosedByNode()));
+        }
+    }
+
+    private static RawClient user(List<String> rights) {
+        String name = "holder" + USERS.size();
+        return USERS.computeIfAbsent(rights, first -> {
+            kafka.security.createUser(NewUser.named(name));
+            if (!rights.isEmpty()) {
+                kafka.security.addRules(rights.stream()
+                        .map(right -> ApiRights.allow(name, right))
+                        .toList());
+            }
+            return kafka.connectAs(name);
+        });
+    }
+
+    private static Uuid create(String topic) {
+        kafka.cluster.createTopic(topic, 1);
+        return ((MetadataResponseData) ask(admin, new MetadataRequestData().setTopics(null)))
+                .topics()
+                .find(topic)
+                .topicId();
+    }
+
+    private static List<ApiMessageType> advertised() {
+        return admin.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class).apiKeys().stream()
+                .map(api -> ApiMessageType.fromApiKey(api.apiKey()))
+                .toList();
+    }
+
+    private static int newestOf(ApiMessageType api) {
+        return Arrays.stream(admin.versionsOf(api)).max().orElseThrow();
+    }
+
+    /** Sends the request in the newest version. */
+    private static ApiMessage ask(RawClient caller, ApiMessage request) {
+        return caller.call(request, newestOf(ApiMessageType.fromApiKey(request.apiKey())), ApiMessage.class);
+    }
+
+    private static boolean isDenial(ApiMessage answer) {
+        return errorsIn(answer).stream().anyMatch(DENIALS::contains);
+    }
+
+    private static Set<Errors> errorsIn(ApiMessage answer) {
+        return ERROR.matcher(answer.toString())
+                .results()
+                .map(code -> Errors.forCode(Short.parseShort(code.group(1))))
+                .filter(error -> error != Errors.NONE)
+                .collect(Collectors.toSet());
+    }
+}
