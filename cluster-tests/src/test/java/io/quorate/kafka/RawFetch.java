@@ -11,7 +11,11 @@ import io.quorate.v1.LogServiceGrpc;
 import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.RecordBatchBuilder;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -29,18 +33,19 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.serialization.StringDeserializer;
 
 /** Builds the requests of readers and takes their responses apart. Kafka's own code decodes the batches. */
-final class RawFetch {
+public final class RawFetch {
     /** The newest version of Fetch that names topics. */
-    static final int BY_NAME = 12;
+    public static final int BY_NAME = 12;
 
     static final int NEWEST = 18;
 
     private RawFetch() {}
 
     /** A request without a session that does not wait. */
-    static FetchRequestData fetch(String topic, FetchPartition... partitions) {
+    public static FetchRequestData fetch(String topic, FetchPartition... partitions) {
         FetchRequestData request = new FetchRequestData().setMinBytes(1);
         request.topics().add(new FetchTopic().setTopic(topic).setPartitions(List.of(partitions)));
         return request;
@@ -62,14 +67,14 @@ final class RawFetch {
                 .topicId();
     }
 
-    static FetchPartition at(int partition, long offset) {
+    public static FetchPartition at(int partition, long offset) {
         return new FetchPartition()
                 .setPartition(partition)
                 .setFetchOffset(offset)
                 .setPartitionMaxBytes(1 << 20);
     }
 
-    static FetchResponseData call(RawClient client, FetchRequestData request) {
+    public static FetchResponseData call(RawClient client, FetchRequestData request) {
         return client.call(request, BY_NAME, FetchResponseData.class);
     }
 
@@ -79,7 +84,7 @@ final class RawFetch {
                 .toList();
     }
 
-    static PartitionData only(FetchResponseData response) {
+    public static PartitionData only(FetchResponseData response) {
         assertEquals(1, partitions(response).size(), response::toString);
         return partitions(response).get(0);
     }
@@ -105,7 +110,7 @@ final class RawFetch {
         return records;
     }
 
-    static List<Long> offsets(PartitionData partition) {
+    public static List<Long> offsets(PartitionData partition) {
         return records(partition).stream().map(Record::offset).toList();
     }
 
@@ -123,6 +128,19 @@ final class RawFetch {
                 .get(0)
                 .partitions()
                 .get(0);
+    }
+
+    /** Kafka's own consumer at the start of partition 0. It fails instead of moving to another offset. */
+    static KafkaConsumer<String, String> consumer(TestCluster cluster, String topic, Map<String, Object> settings) {
+        Map<String, Object> config = new HashMap<>(settings);
+        config.put("bootstrap.servers", cluster.kafkaAddress());
+        config.put("auto.offset.reset", "none");
+        config.put("fetch.max.wait.ms", 50);
+        KafkaConsumer<String, String> consumer =
+                new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
+        consumer.assign(List.of(new TopicPartition(topic, 0)));
+        consumer.seek(new TopicPartition(topic, 0), 0);
+        return consumer;
     }
 
     /** A batch of version 2 with one record for each timestamp. */

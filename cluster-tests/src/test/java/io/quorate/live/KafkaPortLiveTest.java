@@ -1,11 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.live;
 
+import static io.quorate.kafka.RawFetch.BY_NAME;
+import static io.quorate.kafka.RawFetch.at;
+import static io.quorate.kafka.RawFetch.call;
+import static io.quorate.kafka.RawFetch.fetch;
+import static io.quorate.kafka.RawFetch.offsets;
+import static io.quorate.kafka.RawFetch.only;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.Compression;
+import io.quorate.client.LogRecord;
+import io.quorate.client.PartitionWriter;
+import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.Reader;
+import io.quorate.client.ReaderConfig;
 import io.quorate.kafka.RawClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -18,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.junit.jupiter.api.DisplayName;
@@ -29,6 +42,8 @@ import org.junit.jupiter.api.io.TempDir;
 @DisplayName("A node with the shipped options")
 class KafkaPortLiveTest {
     private static final int CONNECTIONS = 3_000;
+    private static final int FETCHERS = 2_000;
+    private static final int RECORDS = 100;
 
     @TempDir
     Path directory;
@@ -78,6 +93,53 @@ class KafkaPortLiveTest {
                             .topics()
                             .size());
             grpc.admin().createTopic("afterwards", 1, 1);
+            assertFalse(cluster.node(1).log().contains("OutOfMemory"), cluster.node(1)::log);
+        } finally {
+            for (SocketChannel connection : crowd) {
+                connection.close();
+            }
+        }
+    }
+
+    @Test
+    @DisplayName("serves a consumer and a gRPC reader while 2,000 fetchers each ask for 8 MiB and read nothing")
+    void stalledFetchers() throws Exception {
+        int port = LiveCluster.freePorts(1).get(0);
+        String address = "127.0.0.1:" + port;
+        List<SocketChannel> crowd = new ArrayList<>();
+        try (LiveCluster cluster = LiveCluster.startAsShipped(directory, 1, Map.of("QUORATE_KAFKA_LISTEN", address));
+                QuorateClient grpc = cluster.connect(Duration.ofSeconds(30));
+                RawClient client = new RawClient(address)) {
+            grpc.admin().createTopic("orders", 1, 1);
+            try (PartitionWriter writer =
+                    grpc.writer("orders", 0, ProducerConfig.DEFAULT.withCompression(Compression.NONE))) {
+                for (int i = 0; i < RECORDS; i++) {
+                    writer.append(List.of(LogRecord.of(new byte[256 << 10]))).get();
+                }
+            }
+            byte[] request = client.frameOf(
+                    fetch("orders", at(0, 0).setPartitionMaxBytes(4 << 20)).setMaxWaitMs(60_000), BY_NAME);
+            ByteBuffer twice =
+                    ByteBuffer.allocate(2 * request.length).put(request).put(request);
+
+            for (int i = 0; i < FETCHERS; i++) {
+                crowd.add(sendWhatFits(port, twice.clear()));
+            }
+            Await.until("the node runs out of room for responses", Duration.ofSeconds(10), () -> cluster.node(1)
+                    .log()
+                    .contains("read their responses too slowly"));
+
+            List<Long> offsets = new ArrayList<>();
+            try (RawClient newcomer = new RawClient(address)) {
+                for (int fetches = 0; offsets.size() < RECORDS && fetches < 2 * RECORDS; fetches++) {
+                    offsets.addAll(offsets(only(call(
+                            newcomer, fetch("orders", at(0, offsets.size())).setMaxWaitMs(500)))));
+                }
+            }
+            assertEquals(LongStream.range(0, RECORDS).boxed().toList(), offsets);
+            try (Reader reader = grpc.reader("orders", 0, ReaderConfig.fromStart())) {
+                assertFalse(reader.poll(Duration.ofSeconds(60)).isEmpty());
+            }
             assertFalse(cluster.node(1).log().contains("OutOfMemory"), cluster.node(1)::log);
         } finally {
             for (SocketChannel connection : crowd) {

@@ -4,6 +4,7 @@ package io.quorate.kafka.wire;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.seam.EventLoop;
 import java.util.Optional;
@@ -11,6 +12,12 @@ import java.util.function.Consumer;
 
 /** The responses that a connection has written and its socket has not taken yet. They count as unread. */
 final class Outbox {
+    /**
+     * About the default of Kafka's brokers. No budget counts the kernel's buffer, and Linux would let it grow to 4 MiB for
+     * each client that stops reading.
+     */
+    private static final int SEND_BUFFER_BYTES = 128 << 10;
+
     final UnreadBudget.Account unread;
 
     private final Channel channel;
@@ -29,6 +36,7 @@ final class Outbox {
         this.onEmpty = onEmpty;
         this.disconnect = disconnect;
         this.unread = budget.open(Optional.of(refusal -> disconnect.accept(refusal.message())));
+        channel.config().setOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES);
         channel.closeFuture().addListener(closed -> unread.close());
     }
 
