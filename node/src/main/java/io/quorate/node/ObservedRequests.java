@@ -146,6 +146,11 @@ final class ObservedRequests {
         }
 
         @Override
+        public boolean wantsFullChunks() {
+            return sink.wantsFullChunks();
+        }
+
+        @Override
         public boolean isReady() {
             return sink.isReady();
         }

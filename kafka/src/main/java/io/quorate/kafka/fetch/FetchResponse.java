@@ -59,10 +59,8 @@ final class FetchResponse {
         }
         failure.ifPresent(failed -> {
             answer.setErrorCode(failed.error().code());
-            if (failed.isLedElsewhere() && version >= FIRST_VERSION_WITH_HINTS) {
-                context.brokers()
-                        .leaderOf(partition.topic(), partition.key.partition())
-                        .ifPresent(leader -> nameLeader(leader, answer));
+            if (version >= FIRST_VERSION_WITH_HINTS) {
+                failed.leader().ifPresent(leader -> nameLeader(leader, answer));
             }
         });
         topicOf(partition.key).partitions().add(answer);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.fetch;
 
+import io.quorate.kafka.topics.Brokers;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
@@ -41,8 +42,8 @@ final class FetchedPartition {
         }
     }
 
-    /** @param isLedElsewhere whether the client may read the topic, and this node knows the partition's leader */
-    record Failure(Errors error, boolean isLedElsewhere) {}
+    /** @param leader the node to ask instead, if there is one and the client may read the topic */
+    record Failure(Errors error, Optional<Brokers.Leader> leader) {}
 
     final Key key;
 
@@ -131,12 +132,15 @@ final class FetchedPartition {
     void fail(Refusal refusal) {
         Errors error = ReadErrors.of(refusal);
         boolean isGone = error == Errors.UNKNOWN_TOPIC_OR_PARTITION && refusal.reason() != Reason.UNKNOWN_PARTITION;
-        fail(isGone && key.hasId() ? Errors.UNKNOWN_TOPIC_ID : error, refusal.reason() == Reason.NOT_LEADER);
+        Optional<Brokers.Leader> leader = refusal.reason() == Reason.NOT_LEADER
+                ? fetcher.context.brokers().leaderOf(topic, key.partition())
+                : Optional.empty();
+        fail(isGone && key.hasId() ? Errors.UNKNOWN_TOPIC_ID : error, leader);
     }
 
-    private void fail(Errors error, boolean isLedElsewhere) {
+    private void fail(Errors error, Optional<Brokers.Leader> leader) {
         close();
-        failure = new Failure(error, isLedElsewhere);
+        failure = new Failure(error, leader);
         marks = null;
         fetcher.onChange();
     }
@@ -181,7 +185,9 @@ final class FetchedPartition {
 
     Optional<Failure> failure() {
         boolean isAtFault = read != null && read.atFault && buffer.isEmpty();
-        return isAtFault ? Optional.of(new Failure(Errors.CORRUPT_MESSAGE, false)) : Optional.ofNullable(failure);
+        return isAtFault
+                ? Optional.of(new Failure(Errors.CORRUPT_MESSAGE, Optional.empty()))
+                : Optional.ofNullable(failure);
     }
 
     /** The present marks; the last known ones during an election. */
@@ -276,10 +282,10 @@ final class FetchedPartition {
                                 } else if (mayCatchUp) {
                                     topology.whenCurrent(NEW_TOPIC_MILLIS, current -> ifCurrent(() -> start(false)));
                                 } else {
-                                    fail(Errors.UNKNOWN_TOPIC_ID, false);
+                                    fail(Errors.UNKNOWN_TOPIC_ID, Optional.empty());
                                 }
                             },
-                            () -> fail(Errors.NOT_LEADER_OR_FOLLOWER, false));
+                            () -> fail(Errors.NOT_LEADER_OR_FOLLOWER, Optional.empty()));
         }
 
         private void openAs(TopicPartition partition) {
@@ -354,7 +360,7 @@ final class FetchedPartition {
             if (marks == null || leaderEpoch <= marks.generation()) {
                 fetcher.onChange();
             } else if (consistency.isLinearizable()) {
-                fail(Errors.UNKNOWN_LEADER_EPOCH, false);
+                fail(Errors.UNKNOWN_LEADER_EPOCH, Optional.empty());
             } else {
                 replaceBy(new Read(ReadConsistency.LEADER, heldSinceNanos));
             }
@@ -369,6 +375,11 @@ final class FetchedPartition {
         @Override
         public long creditBytes() {
             return FetchedPartition.this.creditBytes();
+        }
+
+        @Override
+        public boolean wantsFullChunks() {
+            return true;
         }
 
         @Override

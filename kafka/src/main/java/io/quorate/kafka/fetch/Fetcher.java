@@ -82,12 +82,11 @@ final class Fetcher {
     }
 
     void serve(Request<FetchRequestData> fetch) {
-        fetch.<Boolean>enter(
-                Actions.LIST_TOPICS.named("Fetch"), (grant, done) -> done.accept(new Result.Ok<>(true)), entered -> {
-                    if (!connection.isClosed()) {
-                        begin(fetch, entered);
-                    }
-                });
+        fetch.<Boolean>enter(Actions.FETCH, (grant, done) -> done.accept(new Result.Ok<>(true)), entered -> {
+            if (!connection.isClosed()) {
+                begin(fetch, entered);
+            }
+        });
     }
 
     private void begin(Request<FetchRequestData> fetch, Result<Boolean> entered) {

@@ -70,6 +70,7 @@ public final class SimulatedDisk implements TamperableDisk {
         final TreeSet<Path> locks = new TreeSet<>();
         final List<Fault> faults = new ArrayList<>();
         long operations;
+        long readBytes;
         /** Counts all files ever created, including those on the disks that this one was copied from. */
         long births;
 
@@ -380,6 +381,13 @@ public final class SimulatedDisk implements TamperableDisk {
                 snapshot.platter.durable.put(path, same);
             });
             return snapshot;
+        }
+    }
+
+    /** How many bytes the reads of files have asked for so far. */
+    public long readBytes() {
+        synchronized (platter) {
+            return platter.readBytes;
         }
     }
 
@@ -836,6 +844,7 @@ public final class SimulatedDisk implements TamperableDisk {
             synchronized (platter) {
                 checkOpen(position);
                 failIfInjected(Operation.READ, path);
+                platter.readBytes += target.remaining();
                 if (file.isSpoilt(position, target.remaining())) {
                     throw new IOException(path + ": Input/output error");
                 }

@@ -18,6 +18,11 @@ public interface ReadSink {
         return Long.MAX_VALUE;
     }
 
+    /** Whether the client has asked for {@link #maxChunkBytes} and takes them at once. Else the first chunks are small. */
+    default boolean wantsFullChunks() {
+        return false;
+    }
+
     /** Whether the sink can take more now. After false, it calls {@link ReadSession#resume} when it is ready again. */
     boolean isReady();
 

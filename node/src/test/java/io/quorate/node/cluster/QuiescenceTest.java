@@ -10,11 +10,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.seam.PeerMessage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -103,6 +106,25 @@ class QuiescenceTest {
         Result<Marks> tail = cluster.tail(leader, partition);
         assertEquals(1, ((Result.Ok<Marks>) tail).value().highWatermark());
         assertFalse(messagesOfGroups().isEmpty(), "an idle leader counts no time, so it must ask a majority");
+    }
+
+    private static ReadSpec followUnconfirmed() {
+        return new ReadSpec(
+                new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, true, ReadConsistency.UNCONFIRMED_LEADER);
+    }
+
+    @Test
+    @DisplayName("stay idle for a read that does not confirm the leader, and end it when that leader is cut off")
+    void unconfirmedRead() {
+        VirtualCluster.Collected read = VirtualCluster.open(leader, partition, followUnconfirmed());
+        cluster.run(1_000);
+        assertEquals(List.of(plain("first")), read.batches());
+        assertEquals(List.of(), messagesOfGroups());
+
+        cluster.network().isolate(leader.id());
+        cluster.run(2L * ELECTION_MILLIS);
+
+        assertEquals(Refusal.Reason.NO_LEADER, read.refusal.reason());
     }
 
     @Test

@@ -42,6 +42,9 @@ public final class Actions {
     /** A producer id is a random number, which takes nothing from the cluster. */
     public static final Action INIT_PRODUCER_ID = anyUser("InitProducerId");
 
+    /** Each partition of a fetch needs a Permit. */
+    public static final Action FETCH = anyUser("Fetch");
+
     public static final Action LIST_TOPICS = anyUser("ListTopics");
     public static final Action LIST_GROUPS = anyUser("ListGroups");
 

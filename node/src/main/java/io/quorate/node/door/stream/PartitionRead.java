@@ -48,6 +48,11 @@ public final class PartitionRead {
             return Long.MAX_VALUE;
         }
 
+        /** See {@link ReadSink#wantsFullChunks}. */
+        default boolean wantsFullChunks() {
+            return false;
+        }
+
         /** Empty if the client takes these entries as they are stored. */
         default Optional<Decoder> decoderFor(List<LogEntry> entries) {
             return Optional.empty();
@@ -240,6 +245,11 @@ public final class PartitionRead {
         @Override
         public long maxChunkBytes() {
             return Math.max(1, Math.min(outlet.creditBytes(), meter.maxChunkBytes()));
+        }
+
+        @Override
+        public boolean wantsFullChunks() {
+            return outlet.wantsFullChunks();
         }
 
         @Override

@@ -191,7 +191,7 @@ final class LogReader implements ReadSession {
 
     private int chunkBytes() {
         long grown = Math.max(FIRST_CHUNK_BYTES, Math.min(takenBytes / GROWTH_PART, CHUNK_BYTES));
-        return (int) Math.min(grown, sink.maxChunkBytes());
+        return (int) Math.min(sink.wantsFullChunks() ? CHUNK_BYTES : grown, sink.maxChunkBytes());
     }
 
     /**

@@ -9,10 +9,10 @@ import java.util.List;
  * It covers the log from its start without gaps, and only in memory. When it is full, neighbouring spans are joined.
  */
 final class TimestampIndex {
-    /** The limit means about 250 KiB of memory, and spans of up to 50 MiB in a log of 100 GiB. */
-    static final int MAX_SPANS = 4_096;
+    /** The limit means about 60 KiB of memory, and spans of 128 MiB in a log of 100 GiB. */
+    static final int MAX_SPANS = 1_024;
 
-    private static final long FIRST_SPAN_BYTES = 256 << 10;
+    private static final long FIRST_SPAN_BYTES = 2 << 20;
 
     /**
      * Consecutive entries. A highest timestamp is -1 if no record has one.
