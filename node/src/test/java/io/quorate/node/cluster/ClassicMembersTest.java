@@ -259,6 +259,17 @@ class ClassicMembersTest {
     }
 
     @Test
+    @DisplayName("expects no second sync after a delayed copy of a join")
+    void delayedJoin() {
+        becomeStable();
+        follower.join(false).value();
+
+        heartbeatFor(REBALANCE_MILLIS + 500, leader, follower);
+
+        assertEquals(List.of("a", "b"), members());
+    }
+
+    @Test
     @DisplayName("ends a member's parked request with its next one")
     void oneParkedRequest() {
         becomeStable();

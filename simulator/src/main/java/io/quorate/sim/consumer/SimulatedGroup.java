@@ -85,8 +85,8 @@ final class SimulatedGroup {
         return clients.connect(prng.nextInt(ANY_NODE_ONE_IN) == 0 ? 0 : coordinator, prng);
     }
 
-    /** Sends a request once. Its answer may never come. */
-    <T> void ask(
+    /** Sends a request once. Its answer may never come. Returns the connection. */
+    <T> ClientPort ask(
             Action action,
             BiConsumer<GroupApi, Consumer<Result<T>>> request,
             Consumer<T> onValue,
@@ -98,6 +98,7 @@ final class SimulatedGroup {
         }));
         port.ask(
                 action, (grant, done) -> grant.groups().orRefuse(done, groups -> request.accept(groups, done)), answer);
+        return port;
     }
 
     /** As {@link #ask}, for a request that changes offsets. The checker is told the outcome. */

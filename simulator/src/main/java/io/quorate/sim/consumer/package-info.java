@@ -8,6 +8,7 @@
  *   <li>{@code ConsumerGroups}: starts and stops the actors
  *   <li>{@code SimulatedMember}, {@code MemberPool} and {@code GroupOperator}: the actors
  *   <li>{@code OwnerChecker}, {@code OffsetChecker} and {@code GroupSettling}: the checkers
+ *   <li>{@code ClassicGroup}, {@code ClassicMember} and {@code GenerationChecker}: the same for a classic group
  * </ol>
  */
 @NullMarked

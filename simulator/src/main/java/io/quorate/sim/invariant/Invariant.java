@@ -109,6 +109,10 @@ public enum Invariant {
     EVERY_RECORD_IS_CONSUMED,
     /** After all faults have ended, the running members share the partitions, and the generation stops changing. */
     GENERATION_SETTLES,
+    /** In one generation of a classic group, no two members get the same partition, and no member two assignments. */
+    ONE_OWNER_IN_A_GENERATION,
+    /** No commit or heartbeat counts once a later generation has its assignment, or once the member's heir has joined. */
+    OLD_GENERATION_IS_FENCED,
     /** No node accepts a batch of a user, or delivers records to it, if the user never had the right. */
     SERVED_ONLY_WITH_THE_RIGHT,
     /** Five seconds after a rule, token or user was revoked, no node serves records by it, even if it is cut off. */

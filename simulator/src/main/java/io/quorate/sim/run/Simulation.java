@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.run;
 
+import io.quorate.sim.consumer.ClassicGroup;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.Prng;
@@ -71,6 +72,7 @@ public final class Simulation {
     private static final int RACES_IN_ONE_RUN_OF = 3;
     private static final long DISK_REPLACEMENT_SALT = 0x526F6F6DL;
     private static final long CONSUMER_SALT = 0x47726F757073L;
+    private static final long CLASSIC_SALT = 0x636C_6173_7369_63L;
     private static final long USER_SALT = 0x5573657273L;
     private static final long PLOT_SALT = 0x506C6F744FL;
     private static final long EARLIER_SALT = 0x4561726C696572L;
@@ -168,6 +170,10 @@ public final class Simulation {
                         options, nodes, workload, clients, new Prng(scenario.seed() ^ CONSUMER_SALT)))
                 : Optional.empty();
         consumers.ifPresent(workload::add);
+        Prng classicPrng = new Prng(scenario.seed() ^ CLASSIC_SALT);
+        if (consumers.isPresent() && classicPrng.nextInt(2) == 0) {
+            workload.add(new ClassicGroup(workload, clients, classicPrng));
+        }
         users = closed
                 ? Optional.of(new ClosedCluster(nodes, workload, clients, new Prng(scenario.seed() ^ USER_SALT)))
                 : Optional.empty();

@@ -31,6 +31,9 @@ final class ClassicSession {
 
     private long joinAnsweredNanos;
 
+    /** The generation of the last sync. A delayed copy of a join may be answered after it, and asks for no other. */
+    private long syncedIn;
+
     /** Why the member is being removed; empty while its session may be restarted. */
     private Optional<Command.Cause> removal = Optional.empty();
 
@@ -118,7 +121,8 @@ final class ClassicSession {
     }
 
     /** Only after {@link #onRequest}. */
-    void parkSync(Consumer<Result<Synced>> answer) {
+    void parkSync(long generation, Consumer<Result<Synced>> answer) {
+        syncedIn = generation;
         parkedSync = answer;
     }
 
@@ -127,7 +131,7 @@ final class ClassicSession {
         if (answer != null) {
             parkedJoin = null;
             renew();
-            owesSync = result instanceof Result.Ok<Generation>;
+            owesSync = result instanceof Result.Ok<Generation> joined && joined.value().number() != syncedIn;
             joinAnsweredNanos = renewedNanos;
             answer.accept(result);
         }

@@ -130,7 +130,7 @@ final class LiveClassicGroup {
         Round round = group.round();
         find(sync.sender(), sync.generation()).orRefuse(answer, session -> {
             onRequest(session);
-            session.parkSync(answer);
+            session.parkSync(sync.generation(), answer);
             if (sync.generation() != generation || isJoining()) {
                 session.refuse(GroupRefusals.rebalancing(group));
             } else if (differs(sync.protocolType(), round.protocolType())
