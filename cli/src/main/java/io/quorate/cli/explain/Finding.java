@@ -55,6 +55,7 @@ record Finding(Cause cause, Severity severity, String sentence, List<String> evi
         MEMBER_SILENT,
         MEMBER_IDLE,
         MEMBER_NOT_COMMITTING,
+        REBALANCE_WAITS,
         PARTITION_NOT_RELEASED,
         PARTITION_WITHOUT_OWNER,
         PARTITION_UNAVAILABLE,

@@ -40,8 +40,13 @@ final class GroupDiagnosis {
     private Explanation explain(List<String> history) {
         if (group.members().isEmpty()) {
             addNoMembers();
-        } else if (group.summary().kind() == GroupSummary.Kind.MANAGED) {
-            addUnowned();
+        } else {
+            if (group.summary().kind() == GroupSummary.Kind.MANAGED) {
+                addUnowned();
+            } else {
+                addClassicRound();
+            }
+            addUnread();
         }
         group.members().forEach(this::addMember);
         addOffsets();
@@ -73,6 +78,28 @@ final class GroupDiagnosis {
                 Severity.WARNING,
                 "some partitions have no owner",
                 group.trouble().isPresent() ? "" : "ask again in a second: the coordinator is assigning them");
+    }
+
+    /** The members of a classic group assign the partitions themselves, so only a stable group should have all owned. */
+    private void addClassicRound() {
+        group.trouble()
+                .ifPresent(trouble -> findings.add(
+                        Cause.REBALANCE_WAITS,
+                        Severity.WARNING,
+                        trouble,
+                        List.of(),
+                        "if this lasts, look at that process: it may take too long for the records of one poll"));
+        if (group.summary().state() == GroupSummary.State.STABLE) {
+            add(
+                    where(at -> at.owner().isEmpty() && isSubscribed(at)),
+                    Cause.PARTITION_WITHOUT_OWNER,
+                    Severity.WARNING,
+                    "the member that assigns has given some partitions to nobody",
+                    "if they are new, it finds them within its metadata.max.age.ms; restart a member to assign them now");
+        }
+    }
+
+    private void addUnread() {
         add(
                 where(at -> lags(at) && !isSubscribed(at)),
                 Cause.NO_MEMBERS,
@@ -106,7 +133,8 @@ final class GroupDiagnosis {
         }
         if (owned.isEmpty()
                 && group.summary().state() == GroupSummary.State.STABLE
-                && group.summary().kind() == GroupSummary.Kind.MANAGED) {
+                && (group.summary().kind() == GroupSummary.Kind.MANAGED
+                        || !member.topics().isEmpty())) {
             findings.add(
                     Cause.MEMBER_IDLE,
                     Severity.INFO,

@@ -33,6 +33,9 @@ class GroupDiagnosisTest {
         boolean leaderAnswers = true;
         boolean owned = true;
         boolean revoking;
+        GroupSummary.Kind kind = GroupSummary.Kind.MANAGED;
+        boolean assignedInPart;
+        Optional<String> trouble = Optional.empty();
 
         List<String> findings() {
             GroupPosition position = new GroupPosition(
@@ -56,14 +59,14 @@ class GroupDiagnosisTest {
                     .toList();
             GroupSummary summary = new GroupSummary(
                     "billing",
-                    GroupSummary.Kind.MANAGED,
-                    owned ? GroupSummary.State.STABLE : GroupSummary.State.REBALANCING,
+                    kind,
+                    owned || assignedInPart ? GroupSummary.State.STABLE : GroupSummary.State.REBALANCING,
                     3,
                     members,
                     2,
                     0);
             return causes(GroupDiagnosis.of(
-                    new GroupDescription(summary, all, List.of(position), Optional.empty(), NOW, Optional.empty()),
+                    new GroupDescription(summary, all, List.of(position), Optional.empty(), NOW, trouble),
                     at -> recordsAreOld,
                     List.of()));
         }
@@ -79,6 +82,21 @@ class GroupDiagnosisTest {
         return explanation.findings().stream()
                 .map(finding -> finding.severity() + " " + finding.cause())
                 .toList();
+    }
+
+    @Test
+    @DisplayName("says for whom a classic group waits, and misses an owner only once that group is stable")
+    void classic() {
+        group.kind = GroupSummary.Kind.CLASSIC;
+        assertEquals(List.of(), group.findings());
+
+        group.owned = false;
+        group.trouble = Optional.of("the group has waited 9 s for member m0 to join again");
+        assertEquals(List.of("WARNING REBALANCE_WAITS"), group.findings());
+
+        group.trouble = Optional.empty();
+        group.assignedInPart = true;
+        assertEquals(List.of("WARNING PARTITION_WITHOUT_OWNER", "INFO MEMBER_IDLE"), group.findings());
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.quorate.node.api.ClassicGroupApi.Offer;
 import io.quorate.node.api.ClassicGroupApi.Sender;
 import io.quorate.node.api.ClassicGroupApi.Sync;
 import io.quorate.node.api.ClassicGroupApi.Synced;
+import io.quorate.node.api.EventKind;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.GroupOffsets;
@@ -413,13 +414,14 @@ class ClassicMembersTest {
     }
 
     @Test
-    @DisplayName("refuses metadata and assignments beyond their limits, and names the limit")
+    @DisplayName("refuses metadata and assignments beyond their limits, and names the limit in an event")
     void limits() {
         follower.metadata = Payload.wrap(new byte[(1 << 20) + 1]);
 
-        assertEquals(
-                "metadata: give 0 to 1048576 bytes, not 1048577",
-                follower.join(false).refusal().message());
-        assertRefused(Reason.INVALID_ARGUMENT, leader.sync(Map.of("a", Payload.wrap(new byte[(4 << 20) + 1]))));
+        assertRefused(Reason.LIMIT_REACHED, follower.join(false));
+        assertRefused(Reason.LIMIT_REACHED, leader.sync(Map.of("a", Payload.wrap(new byte[(4 << 20) + 1]))));
+
+        assertTrue(cluster.events(coordinator.id().value(), EventKind.REQUESTS_REFUSED).stream()
+                .anyMatch(event -> event.detail().contains("1048577 bytes of metadata, the limit is 1048576")));
     }
 }

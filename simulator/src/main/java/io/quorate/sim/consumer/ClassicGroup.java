@@ -87,8 +87,7 @@ public final class ClassicGroup implements Workload.Addition {
         if (calm && workload.writersAndOperatorsAreDone()) {
             settled = hasSettled();
             waitedMillis += pauseMillis;
-            Violation.require(
-                    settled || waitedMillis < LIMIT_MILLIS, Invariant.GENERATION_SETTLES, "%s", unfinished());
+            Violation.require(settled || waitedMillis < LIMIT_MILLIS, Invariant.GENERATION_SETTLES, "%s", unfinished());
         }
         if (settled) {
             running().forEach(ClassicMember::leave);
@@ -98,8 +97,8 @@ public final class ClassicGroup implements Workload.Addition {
     }
 
     private void start(int place, ClassicMember.Context context) {
-        ClassicMember member =
-                new ClassicMember(context, "c" + all.size(), place < staticPlaces ? "place-" + place : "", prng.split());
+        ClassicMember member = new ClassicMember(
+                context, "c" + all.size(), place < staticPlaces ? "place-" + place : "", prng.split());
         if (calm) {
             member.calmDown();
         }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.consumer;
 
-import io.quorate.sim.workload.ClientPort;
 import io.quorate.node.api.ClassicGroupApi;
 import io.quorate.node.api.ClassicGroupApi.Generation;
 import io.quorate.node.api.ClassicGroupApi.Sender;
@@ -18,6 +17,7 @@ import io.quorate.raft.log.Payload;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.workload.ClientPort;
 import io.quorate.sim.workload.Clients;
 import java.util.List;
 import java.util.Map;
@@ -164,19 +164,18 @@ final class ClassicMember {
         // A leader that repeats its sync assigns anew, so the coordinator must keep the first assignment.
         Map<String, Payload> assignments = context.assignor().assign(generation.members(), prng);
         ClassicGroupApi.Sync sync = new ClassicGroupApi.Sync(sender, generation.number(), "", "", assignments);
-        this.<Synced>ask(
-                PARKED_TIMEOUT_MILLIS, (api, answer) -> api.classic().sync(sync, answer), synced -> {
-                    int given = ClassicAssignor.partitionsIn(synced.assignment());
-                    context.checker().onAssigned(sender, sync.generation(), given);
-                    boolean releases = context.assignor().cooperative() && (partitions & ~given) != 0;
-                    partitions = given;
-                    formerIn = assignedIn;
-                    assignedIn = sync.generation();
-                    assignedNanos = clients.time().nowNanos();
-                    // A partition goes to its next owner in the generation after its release.
-                    state = releases ? State.JOINING : State.WORKING;
-                    stepIn(prng.nextInt(20));
-                });
+        this.<Synced>ask(PARKED_TIMEOUT_MILLIS, (api, answer) -> api.classic().sync(sync, answer), synced -> {
+            int given = ClassicAssignor.partitionsIn(synced.assignment());
+            context.checker().onAssigned(sender, sync.generation(), given);
+            boolean releases = context.assignor().cooperative() && (partitions & ~given) != 0;
+            partitions = given;
+            formerIn = assignedIn;
+            assignedIn = sync.generation();
+            assignedNanos = clients.time().nowNanos();
+            // A partition goes to its next owner in the generation after its release.
+            state = releases ? State.JOINING : State.WORKING;
+            stepIn(prng.nextInt(20));
+        });
     }
 
     private void heartbeat(Sender sender) {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.run;
 
-import io.quorate.sim.consumer.ClassicGroup;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.Prng;
@@ -9,6 +8,7 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.InstallSnapshot;
 import io.quorate.sim.check.ClusterChecker;
 import io.quorate.sim.check.GroupOracle;
+import io.quorate.sim.consumer.ClassicGroup;
 import io.quorate.sim.consumer.ConsumerGroups;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.coverage.RareStateWatch;

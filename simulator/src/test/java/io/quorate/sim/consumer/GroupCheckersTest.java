@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.ClassicGroupApi.Sender;
 import io.quorate.node.api.GroupOffsets.Committed;
 import io.quorate.sim.consumer.OffsetChange.Kind;
 import io.quorate.sim.invariant.Invariant;
@@ -48,6 +49,22 @@ class GroupCheckersTest {
 
     private static void assertBreaks(Invariant invariant, Runnable step) {
         assertEquals(invariant, assertThrows(Violation.class, step::run).invariant());
+    }
+
+    @Test
+    @DisplayName("let the heir of a classic member share its partitions, and then accept nothing from that member")
+    void classicHeir() {
+        GenerationChecker checker = new GenerationChecker(() -> now);
+        Sender member = new Sender("g", "a", "pod");
+        Sender heir = new Sender("g", "b", "pod");
+        checker.onAdmitted(member, now++);
+        checker.onAssigned(member, 5, 0b011);
+        checker.onAdmitted(heir, ++now);
+        checker.onAssigned(heir, 5, 0b011);
+        checker.onAccepted("commit", member, 5, now - 1);
+
+        assertBreaks(Invariant.OLD_GENERATION_IS_FENCED, () -> checker.onAccepted("commit", member, 5, now + 1));
+        assertBreaks(Invariant.ONE_OWNER_IN_A_GENERATION, () -> checker.onAssigned(new Sender("g", "c", ""), 5, 0b110));
     }
 
     @Test

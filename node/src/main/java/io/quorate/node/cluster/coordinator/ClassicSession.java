@@ -131,7 +131,8 @@ final class ClassicSession {
         if (answer != null) {
             parkedJoin = null;
             renew();
-            owesSync = result instanceof Result.Ok<Generation> joined && joined.value().number() != syncedIn;
+            owesSync = result instanceof Result.Ok<Generation> joined
+                    && joined.value().number() != syncedIn;
             joinAnsweredNanos = renewedNanos;
             answer.accept(result);
         }

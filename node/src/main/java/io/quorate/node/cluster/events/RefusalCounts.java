@@ -60,10 +60,10 @@ public final class RefusalCounts {
         }
     }
 
-    /** False if the client asked the wrong node or made a mistake. That says nothing about the node's state. */
+    /** False if the client asked the wrong node, made a mistake or met a rebalance. That says nothing about the node's state. */
     private static boolean isWorthRecording(Reason reason) {
         return switch (reason) {
-            case NOT_LEADER, INVALID_ARGUMENT, TOPIC_EXISTS, TRIMMED, BEYOND_TAIL -> false;
+            case NOT_LEADER, INVALID_ARGUMENT, TOPIC_EXISTS, TRIMMED, BEYOND_TAIL, REBALANCING -> false;
             default -> true;
         };
     }

@@ -7,6 +7,7 @@ import io.quorate.node.api.ClassicGroupApi.Join;
 import io.quorate.node.api.ClassicGroupApi.Sender;
 import io.quorate.node.api.ClassicGroupApi.Sync;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.raft.log.Payload;
 import java.util.Optional;
@@ -40,12 +41,23 @@ final class ClassicChecks {
                 .or(() -> join.offers().stream()
                         .flatMap(offer -> name("protocols", offer.protocol(), 0).stream())
                         .findFirst())
-                .or(() -> range("metadata", metadataBytes(join), 0, MAX_METADATA_BYTES, "bytes"));
+                .or(() -> size(join.sender(), "metadata", metadataBytes(join), MAX_METADATA_BYTES));
     }
 
     static Optional<Refusal> sync(Sync sync) {
         return sender(sync.sender())
-                .or(() -> range("assignments", assignmentBytes(sync), 0, MAX_ASSIGNMENT_BYTES, "bytes"));
+                .or(() -> size(sync.sender(), "assignments", assignmentBytes(sync), MAX_ASSIGNMENT_BYTES));
+    }
+
+    /** Kafka's answer has no room for a message. Unlike INVALID_ARGUMENT, this refusal becomes an event of the node. */
+    private static Optional<Refusal> size(Sender sender, String things, long bytes, int limit) {
+        return bytes <= limit
+                ? Optional.empty()
+                : Optional.of(Refusal.of(
+                                Reason.LIMIT_REACHED,
+                                "a member of group \"" + sender.group() + "\" has sent " + bytes + " bytes of " + things
+                                        + ", the limit is " + limit + "; spread the work over several groups")
+                        .with("limit", limit));
     }
 
     static long metadataBytes(Join join) {
