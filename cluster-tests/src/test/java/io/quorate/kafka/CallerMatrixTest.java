@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.quorate.client.security.NewUser;
 import io.quorate.client.security.Operation;
+import io.quorate.client.security.Quota;
 import io.quorate.client.security.Resource;
 import io.quorate.client.security.Rule;
 import io.quorate.kafka.ApiRights.Row;
@@ -295,6 +296,21 @@ class CallerMatrixTest {
             kafka.security.deleteUser("eve");
             assertTimeout(
                     Duration.ofSeconds(5), () -> assertTrue(producer.isClosedByNode() && consumer.isClosedByNode()));
+        }
+    }
+
+    @Test
+    @DisplayName("delays the requests of a user over its quota, and refuses none")
+    void overQuota() {
+        kafka.security.createUser(NewUser.named("fay"));
+        kafka.security.setQuota("fay", Quota.EMPTY.withRequestsPerSecond(10));
+
+        try (RawClient fay = kafka.connectAs("fay")) {
+            long start = System.nanoTime();
+            for (int request = 0; request < 15; request++) {
+                assertEquals(Set.of(), errorsIn(fay.call(ApiRights.describeAcls("User:fay"), 3, ApiMessage.class)));
+            }
+            assertTrue(System.nanoTime() - start > Duration.ofMillis(300).toNanos());
         }
     }
 

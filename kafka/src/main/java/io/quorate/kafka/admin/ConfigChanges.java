@@ -96,7 +96,6 @@ record ConfigChanges(Protocol.Host host) {
 
     private void serve(Request<?> request, List<Part> parts, boolean validateOnly, ApiMessage response) {
         Lookups.<List<Steps.Step>>plan(
-                host.loop(),
                 request,
                 Actions.PLAN_SETTINGS,
                 grant -> Lookups.topology(grant).map(topology -> {

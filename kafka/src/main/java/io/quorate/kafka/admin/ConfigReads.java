@@ -41,7 +41,6 @@ record ConfigReads(Protocol.Host host) {
                         Objects.requireNonNullElse(resource.configurationKeys(), List.of())));
         Description description = new Description(request.body());
         Lookups.read(
-                host.loop(),
                 request,
                 Actions.DESCRIBE_SETTINGS,
                 grant -> {
@@ -95,7 +94,6 @@ record ConfigReads(Protocol.Host host) {
             return;
         }
         Lookups.read(
-                host.loop(),
                 request,
                 Actions.DESCRIBE_CLUSTER_SETTINGS.named("ListConfigResources"),
                 grant -> Lookups.topology(grant).map(topology -> Stream.concat(

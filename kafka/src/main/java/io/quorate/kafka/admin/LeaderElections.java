@@ -58,7 +58,6 @@ final class LeaderElections {
             return;
         }
         Lookups.plan(
-                host.loop(),
                 request,
                 Actions.PLAN_ELECTIONS,
                 this::plan,

@@ -26,9 +26,7 @@ record LogDirs(Protocol.Host host) {
 
     void describe(Request<DescribeLogDirsRequestData> request) {
         DescribeLogDirsResponseData response = new DescribeLogDirsResponseData();
-        Lookups.<DescribeLogDirsResult>enter(
-                host.loop(),
-                request,
+        request.<DescribeLogDirsResult>enterWithinQuota(
                 Actions.DESCRIBE_LOG_DIRS,
                 (grant, answer) -> answer.accept(Lookups.topology(grant).flatMap(topology -> Lookups.cluster(grant)
                         .map(view -> directoryOf(view, topology, request.body())))),

@@ -14,9 +14,7 @@ import io.quorate.node.door.Door;
 import io.quorate.node.door.access.Action;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.door.access.VisibleCluster;
-import io.quorate.node.seam.EventLoop;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
@@ -25,8 +23,6 @@ import org.apache.kafka.common.protocol.Errors;
 final class Lookups {
     /** How long a request without a time limit of its own waits for the metadata leader. */
     static final long PATIENCE_MILLIS = 10_000;
-
-    private static final long MIN_PAUSE_MILLIS = 10;
 
     private static final Refusal NOT_CURRENT =
             Refusal.of(Reason.NO_LEADER, "this node has not heard from the metadata leader in time; try again");
@@ -60,32 +56,9 @@ final class Lookups {
                                 Refusal.of(Reason.PERMISSION_DENIED, "this needs the right to describe the cluster")));
     }
 
-    /** Passes the door. A caller over its quota waits, because Kafka's clients expect a delay and no refusal. */
-    static <T> void enter(
-            EventLoop loop, Request<?> request, Action action, Grant.Work<T> work, Consumer<Result<T>> then) {
-        request.enter(action, work, result -> {
-            if (result instanceof Result.Refused<T> refused
-                    && result.isRefusedAs(Reason.QUOTA_EXCEEDED)
-                    && !request.connection().isClosed()) {
-                long pauseMillis = Math.max(MIN_PAUSE_MILLIS, refused.refusal().retryAfterMillis());
-                loop.schedule(
-                        TimeUnit.MILLISECONDS.toNanos(pauseMillis), () -> enter(loop, request, action, work, then));
-            } else {
-                then.accept(result);
-            }
-        });
-    }
-
     /** Answers from a registry that has all acknowledged changes, or from an older one if the leader is silent. */
-    static <T> void read(
-            EventLoop loop,
-            Request<?> request,
-            Action action,
-            Function<Grant, Result<T>> read,
-            Consumer<Result<T>> then) {
-        enter(
-                loop,
-                request,
+    static <T> void read(Request<?> request, Action action, Function<Grant, Result<T>> read, Consumer<Result<T>> then) {
+        request.enterWithinQuota(
                 action,
                 (grant, answer) -> grant.node()
                         .whenCurrent(() -> request.connection().guard(() -> answer.accept(read.apply(grant)))),
@@ -93,15 +66,8 @@ final class Lookups {
     }
 
     /** Like {@link #read}, but refuses instead of using an older registry. A change must not build on that. */
-    static <T> void plan(
-            EventLoop loop,
-            Request<?> request,
-            Action action,
-            Function<Grant, Result<T>> plan,
-            Consumer<Result<T>> then) {
-        enter(
-                loop,
-                request,
+    static <T> void plan(Request<?> request, Action action, Function<Grant, Result<T>> plan, Consumer<Result<T>> then) {
+        request.enterWithinQuota(
                 action,
                 (grant, answer) -> topology(grant)
                         .orRefuse(

@@ -43,7 +43,6 @@ record Reassignments(Protocol.Host host) {
                 .setErrorMessage(null)
                 .setAllowReplicationFactorChange(request.body().allowReplicationFactorChange());
         Lookups.<List<Steps.Step>>plan(
-                host.loop(),
                 request,
                 Actions.PLAN_MOVES,
                 grant -> new Result.Ok<>(plan(request, grant, response)),
@@ -159,7 +158,7 @@ record Reassignments(Protocol.Host host) {
         ListPartitionReassignmentsResponseData response =
                 new ListPartitionReassignmentsResponseData().setErrorMessage(null);
         // An older registry could lack a move that has just begun, and tools would report it as complete.
-        Lookups.plan(host.loop(), request, Actions.LIST_MOVES, Lookups::cluster, result -> {
+        Lookups.plan(request, Actions.LIST_MOVES, Lookups::cluster, result -> {
             result.ifOkOrElse(
                     view -> response.setTopics(movesIn(view, request.body())), refusal -> response.setErrorCode(
                                     ErrorCodes.ofCluster(refusal).code())

@@ -36,9 +36,7 @@ record RecordDeletion(Protocol.Host host) {
                         .setPartitionIndex(asked.partitionIndex())
                         .setLowWatermark(-1);
                 results.partitions().add(result);
-                steps.add(done -> Lookups.<Marks>enter(
-                        host.loop(),
-                        request,
+                steps.add(done -> request.<Marks>enterWithinQuota(
                         Actions.trim(topic.name())
                                 .withRequest(
                                         request.heapBytes(),

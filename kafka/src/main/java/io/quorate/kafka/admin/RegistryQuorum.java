@@ -43,9 +43,7 @@ record RegistryQuorum(Protocol.Host host) {
             request.answer(refused(Refusal.of(Reason.UNKNOWN_PARTITION, "the only quorum is partition 0 of " + TOPIC)));
             return;
         }
-        Lookups.<DescribeClusterRequest>enter(
-                host.loop(),
-                request,
+        request.<DescribeClusterRequest>enterWithinQuota(
                 Actions.DESCRIBE_QUORUM,
                 (grant, answer) -> answer.accept(new Result.Ok<>(FROM_LEADER)),
                 allowed -> allowed.ifOkOrElse(

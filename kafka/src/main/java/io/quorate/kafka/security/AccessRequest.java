@@ -48,7 +48,7 @@ final class AccessRequest {
             Action reading,
             Consumer<AccessRequest> onAllowed,
             Consumer<Failure> onRefused) {
-        request.<Grant>enter(
+        request.<Grant>enterWithinQuota(
                 reading.withRequest(request.heapBytes(), List::of),
                 (grant, answer) -> grant.security().whenCurrent(() -> answer.accept(new Result.Ok<>(grant))),
                 result -> result.ifOkOrElse(

@@ -58,8 +58,9 @@ public final class Connection {
     /** Kafka's default. Its clients close their idle connections a minute earlier. */
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
+    final EventLoop loop;
+
     private final OpenConnections all;
-    private final EventLoop loop;
     private final Channel channel;
     private final Origin origin;
     /** The answer to every login, if the port has not admitted this connection. */

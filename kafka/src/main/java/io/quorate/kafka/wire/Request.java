@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.wire;
 
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.door.access.Action;
 import io.quorate.node.door.access.Caller;
 import io.quorate.node.door.access.Grant;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -15,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 public final class Request<Q extends ApiMessage> {
     /** All later headers begin with the same fields. */
     private static final short OLDEST_HEADER = 1;
+
+    private static final long MIN_PAUSE_MILLIS = 10;
 
     final Apis.Api<Q> api;
 
@@ -80,6 +84,21 @@ public final class Request<Q extends ApiMessage> {
                         action,
                         (grant, answer) -> connection.guard(() -> work.run(grant, answer)),
                         result -> connection.guard(() -> then.accept(result)));
+    }
+
+    /** Like {@link #enter}, but a caller over its quota waits. Kafka's clients expect a delay and no refusal. */
+    public <T> void enterWithinQuota(Action action, Grant.Work<T> work, Consumer<Result<T>> then) {
+        enter(action, work, result -> {
+            if (result instanceof Result.Refused<T> refused
+                    && result.isRefusedAs(Refusal.Reason.QUOTA_EXCEEDED)
+                    && !connection.isClosed()) {
+                long pauseMillis = Math.max(MIN_PAUSE_MILLIS, refused.refusal().retryAfterMillis());
+                connection.loop.schedule(
+                        TimeUnit.MILLISECONDS.toNanos(pauseMillis), () -> enterWithinQuota(action, work, then));
+            } else {
+                then.accept(result);
+            }
+        });
     }
 
     /** Sends the response after those of all earlier requests. It is dropped if the client has gone. */
