@@ -248,7 +248,8 @@ class FetchTest {
         cluster.client().admin().trim("range", 0, 3);
 
         for (long offset : new long[] {1, 5, -1}) {
-            FetchRequestData request = fetch("range", at(0, offset)).setMaxWaitMs(FOR_EVER_MILLIS);
+            FetchRequestData request =
+                    fetch("range", at(0, offset)).setMaxBytes(1).setMaxWaitMs(FOR_EVER_MILLIS);
             assertEquals(Errors.OFFSET_OUT_OF_RANGE, error(only(call(client, request))), "offset " + offset);
         }
         assertEquals(3, only(call(client, fetch("range", at(0, 3)))).logStartOffset());
