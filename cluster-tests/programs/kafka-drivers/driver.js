@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+// The part that the JavaScript drivers share. The package io.quorate.kafka.clients describes their verbs.
+import { readFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
+import { inspect } from 'node:util';
+
+export const options = Object.fromEntries(process.argv.slice(3).map((argument) => argument.split(/=(.*)/, 2)));
+
+// These clients report an offset for each partition, and not for each record. So the drivers choose the partitions.
+const PARTITIONS = 3;
+
+const file = (name) => options[name] && readFileSync(options[name]);
+export const tls = options.ca && { ca: file('ca'), cert: file('cert'), key: file('key') };
+
+export const say = (...words) => console.log(words.join(' '));
+
+export const endOfInput = () => text(process.stdin);
+
+/** Yields the records that have arrived, without waiting for more. */
+export async function* batches() {
+  let rest = '';
+  for await (const chunk of process.stdin.setEncoding('utf8')) {
+    const lines = (rest + chunk).split('\n');
+    rest = lines.pop();
+    if (lines.length > 0) yield lines.map((line) => line.split(' ')).map(([key, value]) => ({ key, value, partition: key % PARTITIONS }));
+  }
+}
+
+/** Prints the records that a partition has acknowledged together. */
+export function acknowledged(records, partition, baseOffset) {
+  records
+    .filter((record) => record.partition === partition)
+    .forEach(({ key, value }, index) => say(partition, Number(baseOffset) + index, key, value));
+}
+
+export async function main(produce, consume, administrator) {
+  async function administer() {
+    const admin = await administrator();
+    for await (const line of createInterface({ input: process.stdin })) {
+      const [command, ...args] = line.split(' ');
+      say((await admin[command](...args)) ?? 'done');
+    }
+  }
+
+  try {
+    await { produce, consume, administer }[process.argv[2]]();
+    process.stdout.write('', () => process.exit(0));
+  } catch (error) {
+    console.error(inspect(error, { depth: 8 }));
+    process.exit(1);
+  }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+// Drives KafkaJS.
+import kafkajs from 'kafkajs';
+import { acknowledged, batches, endOfInput, main, options, say, tls } from './driver.js';
+
+const { CompressionTypes, ConfigResourceTypes, Kafka, Partitioners, logLevel } = kafkajs;
+
+const kafka = new Kafka({
+  brokers: options.bootstrap.split(','),
+  ssl: tls,
+  sasl: options.mechanism && {
+    mechanism: options.mechanism.toLowerCase(),
+    username: options.user,
+    password: options.secret,
+    oauthBearerProvider: async () => ({ value: options.secret }),
+  },
+  logLevel: logLevel.WARN,
+  logCreator: () => (entry) => console.error(JSON.stringify(entry.log)),
+});
+
+async function produce() {
+  const producer = kafka.producer({
+    idempotent: true,
+    transactionalId: options.transaction,
+    createPartitioner: Partitioners.DefaultPartitioner,
+  });
+  await producer.connect();
+  if (options.transaction) await producer.transaction();
+  const compression = options.compression === 'gzip' ? CompressionTypes.GZIP : CompressionTypes.None;
+  for await (const messages of batches()) {
+    const results = await producer.send({ topic: options.topic, messages, compression });
+    results.forEach(({ partition, baseOffset }) => acknowledged(messages, partition, baseOffset));
+  }
+  await producer.disconnect();
+}
+
+async function consume() {
+  // It notices a rebalance, and stops, only between two fetches.
+  const consumer = kafka.consumer({ groupId: options.group, heartbeatInterval: 300, maxWaitTimeInMs: 500 });
+  await consumer.connect();
+  await consumer.subscribe({ topic: options.topic, fromBeginning: true });
+  await consumer.run({ eachMessage: async ({ partition, message }) => say(partition, message.offset, message.key, message.value) });
+  await endOfInput();
+  await consumer.disconnect();
+}
+
+async function administrator() {
+  const admin = kafka.admin();
+  await admin.connect();
+  const type = ConfigResourceTypes.TOPIC;
+  const first = (partitions) => partitions.find(({ partition }) => partition === 0);
+  return {
+    create: async (topic, count) => void (await admin.createTopics({ topics: [{ topic, numPartitions: Number(count) }] })),
+    grow: async (topic, count) => void (await admin.createPartitions({ topicPartitions: [{ topic, count: Number(count) }] })),
+    partitions: async (topic) => (await admin.fetchTopicMetadata({ topics: [topic] })).topics[0].partitions.length,
+    end: async (topic) => first(await admin.fetchTopicOffsets(topic)).high,
+    async set(topic, name, value) {
+      await admin.alterConfigs({ resources: [{ type, name: topic, configEntries: [{ name, value }] }] });
+    },
+    async get(topic, name) {
+      const { resources } = await admin.describeConfigs({ resources: [{ type, name: topic, configNames: [name] }] });
+      return resources[0].configEntries[0].configValue;
+    },
+    groups: async () => (await admin.listGroups()).groups.map(({ groupId }) => groupId).join(' '),
+    committed: async (groupId, topic) => first((await admin.fetchOffsets({ groupId, topics: [topic] }))[0].partitions).offset,
+    delete: async (topic) => void (await admin.deleteTopics({ topics: [topic] })),
+  };
+}
+
+await main(produce, consume, administrator);

@@ -1,0 +1,36 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Drives kcat. The package io.quorate.kafka.clients describes the verbs.
+set -euo pipefail
+verb=$1
+shift
+declare -A option
+for argument; do option[${argument%%=*}]=${argument#*=}; done
+
+kcat=(kcat -b "${option[bootstrap]}")
+[[ ! -v option[ca] ]] || kcat+=(-X security.protocol=SSL -X "ssl.ca.location=${option[ca]}")
+[[ ! -v option[cert] ]] || kcat+=(-X "ssl.certificate.location=${option[cert]}" -X "ssl.key.location=${option[key]}")
+[[ ! -v option[mechanism] ]] || kcat+=(-X security.protocol=SASL_SSL -X "sasl.mechanism=${option[mechanism]}"
+  -X "sasl.username=${option[user]}" -X "sasl.password=${option[secret]}")
+[[ ! -v option[transaction] ]] || kcat+=(-X "transactional.id=${option[transaction]}")
+
+case $verb in
+  produce)
+    exec "${kcat[@]}" -P -t "${option[topic]}" -K ' ' -X enable.idempotence=true -X "compression.codec=${option[compression]:-none}"
+    ;;
+  consume)
+    "${kcat[@]}" -G "${option[group]}" -u -f '%p %o %k %s\n' -X auto.offset.reset=earliest -X heartbeat.interval.ms=300 \
+      "${option[topic]}" &
+    cat >/dev/null
+    kill $!
+    wait $!
+    ;;
+  administer)
+    while read -r command topic; do
+      case $command in
+        partitions) "${kcat[@]}" -L -t "$topic" | grep -c '^ *partition [0-9]*, leader [0-9]' ;;
+        end) "${kcat[@]}" -Q -t "$topic:0:-1" | sed 's/.* offset //' ;;
+      esac
+    done
+    ;;
+esac

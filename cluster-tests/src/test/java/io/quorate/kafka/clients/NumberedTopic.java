@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.clients;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.client.Compression;
+import io.quorate.client.LogRecord;
+import io.quorate.client.Producer;
+import io.quorate.client.ProducerConfig;
+import io.quorate.client.ReaderConfig;
+import io.quorate.client.TopicReader;
+import io.quorate.client.consumer.GroupDescription;
+import io.quorate.client.consumer.GroupPosition;
+import io.quorate.client.consumer.GroupSummary;
+import io.quorate.testkit.TestCluster;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+
+/** A topic of numbered records, and a group of the same name. It looks at both with Quorate's own client. */
+final class NumberedTopic {
+    private static final AtomicInteger NAMES = new AtomicInteger();
+
+    final String name = "topic-" + NAMES.incrementAndGet();
+
+    private final TestCluster cluster;
+    private final AtomicInteger sent = new AtomicInteger();
+
+    /** A topic that does not exist yet. */
+    NumberedTopic(TestCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    static NumberedTopic create(TestCluster cluster, int partitions) {
+        NumberedTopic topic = new NumberedTopic(cluster);
+        cluster.createTopic(topic.name, partitions);
+        return topic;
+    }
+
+    static String valueOf(int number) {
+        return "the-value-of-record-" + number;
+    }
+
+    /** Starts a driver for this topic and its group. */
+    Driver start(Client client, String verb, String... options) throws IOException {
+        Stream<String> usual = Stream.of("bootstrap=" + cluster.kafkaAddress(), "topic=" + name, "group=" + name);
+        return client.start(verb, Stream.concat(usual, Stream.of(options)).toList());
+    }
+
+    int sent() {
+        return sent.get();
+    }
+
+    /** Gives the next records to a producer, all at once. */
+    void feed(Driver producer, int count) {
+        StringBuilder lines = new StringBuilder();
+        for (int i = 0; i < count; i++) {
+            int number = sent.getAndIncrement();
+            lines.append(number).append(' ').append(valueOf(number)).append('\n');
+        }
+        producer.write(lines.toString());
+    }
+
+    /** Runs a producer that sends the next records. */
+    void produce(Client client, int count, String... options) throws IOException {
+        try (Driver producer = start(client, "produce", options)) {
+            feed(producer, count);
+            producer.finish();
+            assertEquals(
+                    client.reportsAcknowledgements() ? count : 0,
+                    producer.output().size());
+            assertAsInTheLog(producer);
+        }
+    }
+
+    /** Appends the next records with Quorate's own client. */
+    void append(int count, String codec) {
+        ProducerConfig config =
+                ProducerConfig.DEFAULT.withCompression(Compression.valueOf(codec.toUpperCase(Locale.ROOT)));
+        try (Producer producer = cluster.client().producer(name, config)) {
+            Stream.generate(sent::getAndIncrement)
+                    .limit(count)
+                    .map(number -> LogRecord.of(
+                            number.toString().getBytes(UTF_8), valueOf(number).getBytes(UTF_8)))
+                    .map(producer::send)
+                    .toList()
+                    .forEach(result -> result.join());
+        }
+    }
+
+    List<Seen> log() {
+        List<Seen> records = new ArrayList<>();
+        try (TopicReader reader = cluster.client().reader(name, ReaderConfig.fromStart())) {
+            while (!reader.isFinished()) {
+                reader.poll(Driver.LIMIT).forEach(record -> records.add(Seen.of(record)));
+            }
+        }
+        return records;
+    }
+
+    Count count(List<Seen> records) {
+        return Count.of(sent(), records);
+    }
+
+    /** The log must have each record that the driver has printed, at that partition and offset. */
+    void assertAsInTheLog(Driver driver) {
+        Set<Seen> log = Set.copyOf(log());
+        assertEquals(
+                List.of(),
+                Seen.by(driver).stream().filter(record -> !log.contains(record)).toList(),
+                "not in the log");
+    }
+
+    GroupDescription group() {
+        return cluster.client().groups().describe(name);
+    }
+
+    /** Whether the group has this many members, and all partitions are shared among them. */
+    boolean isSharedBy(int members) {
+        GroupDescription group = group();
+        return group.summary().state() == GroupSummary.State.STABLE
+                && group.members().size() == members
+                && group.members().stream()
+                        .noneMatch(member -> group.ownedBy(member).isEmpty())
+                && group.positions().stream()
+                        .allMatch(position -> position.owner().isPresent());
+    }
+
+    /** Whether the group has committed the end of each partition. */
+    boolean isCommitted() {
+        List<GroupPosition> positions = cluster.client().groups().offsets(name, name);
+        return positions.stream()
+                .allMatch(position ->
+                        position.commit().isPresent() && position.lag().equals(OptionalLong.of(0)));
+    }
+}

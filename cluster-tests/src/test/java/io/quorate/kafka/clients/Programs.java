@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.clients;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Finds the programs that {@code .ci/suite} has installed in {@code cluster-tests/programs}. */
+public final class Programs {
+    /** Tests run in the directory of their module. */
+    private static final Path DIRECTORY = Path.of("programs").toAbsolutePath();
+
+    private Programs() {}
+
+    /** Returns a file below the directory of the programs, or one with an absolute path. It must exist. */
+    public static String file(String name) {
+        Path file = DIRECTORY.resolve(name);
+        assertTrue(Files.exists(file), () -> file + " is missing; .ci/suite installs it");
+        return file.toString();
+    }
+
+    /** The jars of a program, and the classes of these tests. So a driver finds no other library. */
+    public static List<Path> classPath(String program) {
+        try (Stream<Path> jars = Files.list(Path.of(file(program + "/target/dependency")))) {
+            Path tests = Path.of(Programs.class
+                    .getProtectionDomain()
+                    .getCodeSource()
+                    .getLocation()
+                    .toURI());
+            return Stream.concat(jars.sorted(), Stream.of(tests)).toList();
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        } catch (URISyntaxException failure) {
+            throw new IllegalStateException(failure);
+        }
+    }
+
+    /** The command that runs a class with the jars of a program, in a JVM that starts quickly. */
+    public static List<String> java(String program, String mainClass) {
+        return List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-Xmx256m",
+                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+                "-cp",
+                classPath(program).stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator)),
+                mainClass);
+    }
+}
