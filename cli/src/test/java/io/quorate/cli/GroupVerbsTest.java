@@ -96,6 +96,21 @@ class GroupVerbsTest {
     }
 
     @Test
+    @DisplayName("explain gives a command that takes any name of a group as a name")
+    void wideName() {
+        topic("named", "a\nb\n");
+        String group = "--it's $(x)";
+        assertEquals(
+                0,
+                cli().run("read", "named", "--group=" + group, "--limit", "1").exitCode());
+
+        assertSays(
+                "group delete -- '--it'\\''s $(x)",
+                cli().run("explain", "--group=" + group).out());
+        assertEquals(0, cli().run("group", "delete", "--", group).exitCode());
+    }
+
+    @Test
     @DisplayName("a read from the end stores that place, and tail goes on there")
     void fromTheEnd() {
         topic("news", "old\n");

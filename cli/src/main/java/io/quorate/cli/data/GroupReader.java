@@ -3,6 +3,7 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.output.Terminal;
+import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.consumer.ConsumedRecord;
@@ -133,8 +134,8 @@ final class GroupReader {
     private void tellOfWaiting(String group) {
         if (!toldOfWaiting) {
             toldOfWaiting = true;
-            terminal.error(terminal.withCommands(
-                    "this member has no partition; quorate group describe " + group + " shows the owners"));
+            terminal.error(terminal.withCommands("this member has no partition; quorate group describe "
+                    + TypedCommand.name(group) + " shows the owners"));
         }
     }
 

@@ -5,6 +5,7 @@ import io.quorate.cli.base.Durations;
 import io.quorate.cli.explain.Finding.Cause;
 import io.quorate.cli.explain.Finding.Severity;
 import io.quorate.cli.output.Json;
+import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.consumer.GroupDescription;
 import io.quorate.client.consumer.GroupDescription.Member;
 import io.quorate.client.consumer.GroupPosition;
@@ -65,7 +66,7 @@ final class GroupDiagnosis {
                 Cause.NO_MEMBERS,
                 waiting.stream().anyMatch(this::isStuck) ? Severity.OUTAGE : Severity.INFO,
                 "records wait, and the group has no member to read them",
-                "start a member, or remove the group with quorate group delete " + name);
+                "start a member, or remove the group with quorate group delete " + TypedCommand.name(name));
     }
 
     private void addUnowned() {
@@ -106,7 +107,7 @@ final class GroupDiagnosis {
                 Severity.WARNING,
                 "records wait in a topic that no member reads",
                 "start a member for that topic if the group still needs it; otherwise quorate group delete-offsets "
-                        + name + " TOPIC");
+                        + TypedCommand.name(name) + " TOPIC");
     }
 
     private boolean isSubscribed(GroupPosition at) {
@@ -170,7 +171,8 @@ final class GroupDiagnosis {
                 Cause.OFFSET_TRIMMED,
                 Severity.WARNING,
                 "records were deleted before the group read them; a member stops there unless it accepts gaps",
-                "quorate group reset " + name + " TOPIC/PARTITION --to start goes on with the first kept record");
+                "quorate group reset --to start " + TypedCommand.name(name)
+                        + " TOPIC/PARTITION goes on with the first kept record");
         add(
                 where(at -> at.commit()
                         .filter(last -> last.offset() > at.highWatermark().orElse(Long.MAX_VALUE))
@@ -178,7 +180,7 @@ final class GroupDiagnosis {
                 Cause.OFFSET_BEYOND_END,
                 Severity.OUTAGE,
                 "an offset beyond the end of the log was committed",
-                "quorate group reset " + name + " TOPIC/PARTITION@OFFSET corrects it");
+                "quorate group reset " + TypedCommand.name(name) + " TOPIC/PARTITION@OFFSET corrects it");
     }
 
     private boolean isStuck(GroupPosition at) {

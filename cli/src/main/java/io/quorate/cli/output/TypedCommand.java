@@ -21,6 +21,11 @@ public final class TypedCommand {
         return COMMAND.matcher(advice).replaceAll(Matcher.quoteReplacement(command + " "));
     }
 
+    /** A name that stands after the options. It must be taken neither for an option nor for a file of arguments. */
+    public static String name(String name) {
+        return (name.startsWith("-") ? "-- " : "") + argument(name.startsWith("@") ? "@" + name : name);
+    }
+
     /** An argument as a shell needs it: in quotes, unless all of its characters are harmless. */
     public static String argument(Object value) {
         String text = value.toString();

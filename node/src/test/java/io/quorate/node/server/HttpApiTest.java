@@ -15,6 +15,7 @@ import io.quorate.node.testing.Await;
 import io.quorate.node.testing.FreePorts;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -286,6 +287,25 @@ class HttpApiTest {
         assertEquals(200, http.post(group + "/leave", "{'memberId':'gone'}").status());
         assertEquals(200, http.ask("DELETE", group, "").status());
         assertEquals("404 UNKNOWN_GROUP", http.get(group).refusal());
+    }
+
+    @Test
+    @DisplayName("reaches a group with any name, if the path has it percent-encoded")
+    void wideGroupNames() throws Exception {
+        create("named");
+        for (String name : List.of("a/offsets", "..", "100%2F", "\"Zürich\" + \\ ;?#")) {
+            String group = "/v1/groups/"
+                    + URLEncoder.encode(name, UTF_8).replace("+", "%20").replace(".", "%2E");
+
+            assertEquals(
+                    200,
+                    http.post(group + "/offsets", "{'offsets':[{'topic':'named'}]}")
+                            .status(),
+                    name);
+
+            assertEquals(name, http.get(group).at("group.name"));
+            assertEquals(200, http.ask("DELETE", group, "").status());
+        }
     }
 
     @Test

@@ -58,7 +58,7 @@ final class HttpUser {
     Answer ask(String method, String path, String body, String... headers) throws IOException, InterruptedException {
         HttpResponse<String> response = send(method, path, body.replace('\'', '"'), headers);
         String route = find(description, "paths").getAsJsonObject().keySet().stream()
-                .filter(template -> response.uri().getPath().matches(template.replaceAll("\\{\\w+}", "[^/]+")))
+                .filter(template -> response.uri().getRawPath().matches(template.replaceAll("\\{\\w+}", "[^/]+")))
                 .findFirst()
                 .orElseThrow();
         String type = response.headers().firstValue("Content-Type").orElseThrow();

@@ -152,8 +152,7 @@ final class NodeCalls {
             headers.put(LoginHeaders.AUTHORIZATION, credentials);
         });
         Request request = exchange.request();
-        Page.at(request.getHttpURI().getDecodedPath())
-                .ifPresent(page -> headers.put(TrustedOrigin.PAGE, page.operation));
+        Page.at(Router.pathOf(exchange)).ifPresent(page -> headers.put(TrustedOrigin.PAGE, page.operation));
         List<String> hops = request.getHeaders().getValuesList(HttpHeader.X_FORWARDED_FOR);
         if (!hops.isEmpty()) {
             headers.put(LoginHeaders.FORWARDED_FOR, TrustedProxies.lastHops(hops));

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
+import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ssl.SslHandshakeListener;
 import org.eclipse.jetty.server.ConnectionFactory;
@@ -54,6 +55,13 @@ final class Port extends ServerConnector {
         settings.setRequestHeaderSize(HttpLimits.HEADER_BYTES);
         // Each connection would have a cache of its own, which is larger than all its other memory.
         settings.setHeaderCacheSize(0);
+        // The name of a group may have any of these. The router splits the path before it decodes the parts.
+        settings.setUriCompliance(UriCompliance.DEFAULT.with(
+                "names",
+                UriCompliance.Violation.AMBIGUOUS_PATH_SEPARATOR,
+                UriCompliance.Violation.AMBIGUOUS_PATH_SEGMENT,
+                UriCompliance.Violation.AMBIGUOUS_PATH_ENCODING,
+                UriCompliance.Violation.SUSPICIOUS_PATH_CHARACTERS));
         HttpConnectionFactory http = new HttpConnectionFactory(settings);
         ProxyHeaderRefusal proxied = new ProxyHeaderRefusal(onRefused);
         if (tls.isEmpty()) {

@@ -89,7 +89,11 @@ record Route(
         return match(path).orElseThrow().stream().map(Map.Entry::getKey).toList();
     }
 
-    /** Returns the variables with their values; empty if the path is not this route's. */
+    /**
+     * Returns the variables with their values; empty if the path is not this route's.
+     *
+     * @param requestPath as {@link Router#pathOf} returns it
+     */
     Optional<List<Map.Entry<String, String>>> match(String requestPath) {
         String[] expected = path.split("/", 0);
         String[] actual = requestPath.split("/", 0);
@@ -99,7 +103,9 @@ record Route(
         List<Map.Entry<String, String>> values = new ArrayList<>();
         for (int at = 0; at < expected.length; at++) {
             if (expected[at].startsWith("{")) {
-                values.add(Map.entry(expected[at].substring(1, expected[at].length() - 1), actual[at]));
+                values.add(Map.entry(
+                        expected[at].substring(1, expected[at].length() - 1),
+                        actual[at].replace("%2F", "/").replace("%25", "%")));
             } else if (!expected[at].equals(actual[at])) {
                 return Optional.empty();
             }

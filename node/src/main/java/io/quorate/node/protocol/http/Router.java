@@ -21,9 +21,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.util.URIUtil;
 
 /** Checks the head of a request and finds its route or page. HTTP loop only. */
 final class Router {
@@ -64,13 +67,16 @@ final class Router {
         }
     }
 
-    private static String pathOf(Exchange exchange) {
+    /** Returns the decoded path. A slash or percent sign within one of its parts stays encoded. */
+    static String pathOf(Exchange exchange) {
         // Jetty drops path parameters, so DELETE /v1/topics/a;b would delete the topic a.
         String raw = requireNonNullElse(exchange.request().getHttpURI().getPath(), "");
         if (raw.contains(";")) {
             throw new BadInputException("path", quoted(raw) + " must not contain a semicolon");
         }
-        return requireNonNullElse(exchange.request().getHttpURI().getDecodedPath(), "");
+        return Stream.of(requireNonNullElse(URIUtil.normalizePath(raw), "").split("/", -1))
+                .map(part -> URIUtil.decodePath(part).replace("%", "%25").replace("/", "%2F"))
+                .collect(Collectors.joining("/"));
     }
 
     /** The answer allows nothing unless the guard has named the origin. */

@@ -87,7 +87,9 @@ class HttpServerTest {
             DELETE /v1/topics/a;b       | Accept: */*              | 400 | semicolon
             DELETE /v1/topics/a         | Idempotency-Key: k       | 400 | only for appends
             DELETE /v1/topics/a?topic=b | Accept: */*              | 400 | topic is not known here
-            GET /v1/topics/a%2Fb        | Accept: text/html        | 400 | not valid HTTP
+            GET /v1/topics/a%ffb        | Accept: text/html        | 400 | not valid HTTP
+            GET /v1%2Ftopics            | Accept: */*              | 404 | GET / lists all routes
+            GET /v1/%2E%2E/metrics      | Accept: */*              | 404 | GET / lists all routes
             GET /v1/topics              | Content-Length: -1       | 400 | not valid HTTP
             GET /v1/topics?a=%zz        | Accept: */*              | 400 | percent-encoded
             GET /v1/topics?a=%ff        | Accept: */*              | 400 | percent-encoded
