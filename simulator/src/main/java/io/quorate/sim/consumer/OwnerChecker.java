@@ -79,6 +79,11 @@ final class OwnerChecker {
         return ownersOf(groupId).higherKey(token) != null;
     }
 
+    /** Whether another member has heard of a later token for the partition. */
+    boolean hasPassedOn(Lease from, long groupId, long token) {
+        return ownersOf(groupId).tailMap(token, false).values().stream().anyMatch(later -> later != from);
+    }
+
     boolean isValid(Lease lease) {
         return lease.covers(nowNanos.getAsLong(), nowNanos.getAsLong());
     }

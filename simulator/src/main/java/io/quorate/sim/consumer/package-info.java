@@ -9,6 +9,7 @@
  *   <li>{@code SimulatedMember}, {@code MemberPool} and {@code GroupOperator}: the actors
  *   <li>{@code OwnerChecker}, {@code OffsetChecker} and {@code GroupSettling}: the checkers
  *   <li>{@code ClassicGroup}, {@code ClassicMember} and {@code GenerationChecker}: the same for a classic group
+ *   <li>{@code HeartbeatGroup} and {@code HeartbeatMember}: the actors of a KIP-848 group
  * </ol>
  */
 @NullMarked

@@ -10,6 +10,7 @@ import io.quorate.sim.check.ClusterChecker;
 import io.quorate.sim.check.GroupOracle;
 import io.quorate.sim.consumer.ClassicGroup;
 import io.quorate.sim.consumer.ConsumerGroups;
+import io.quorate.sim.consumer.HeartbeatGroup;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.coverage.RareStateWatch;
 import io.quorate.sim.coverage.Sightings;
@@ -72,7 +73,7 @@ public final class Simulation {
     private static final int RACES_IN_ONE_RUN_OF = 3;
     private static final long DISK_REPLACEMENT_SALT = 0x526F6F6DL;
     private static final long CONSUMER_SALT = 0x47726F757073L;
-    private static final long CLASSIC_SALT = 0x636C_6173_7369_63L;
+    private static final long KAFKA_SALT = 0x636C_6173_7369_63L;
     private static final long USER_SALT = 0x5573657273L;
     private static final long PLOT_SALT = 0x506C6F744FL;
     private static final long EARLIER_SALT = 0x4561726C696572L;
@@ -170,9 +171,11 @@ public final class Simulation {
                         options, nodes, workload, clients, new Prng(scenario.seed() ^ CONSUMER_SALT)))
                 : Optional.empty();
         consumers.ifPresent(workload::add);
-        Prng classicPrng = new Prng(scenario.seed() ^ CLASSIC_SALT);
-        if (consumers.isPresent() && classicPrng.nextInt(2) == 0) {
-            workload.add(new ClassicGroup(workload, clients, classicPrng));
+        Prng kafkaPrng = new Prng(scenario.seed() ^ KAFKA_SALT);
+        if (consumers.isPresent() && kafkaPrng.nextInt(2) == 0) {
+            workload.add(new ClassicGroup(workload, clients, kafkaPrng));
+        } else if (consumers.isPresent()) {
+            workload.add(new HeartbeatGroup(workload, clients, kafkaPrng));
         }
         users = closed
                 ? Optional.of(new ClosedCluster(nodes, workload, clients, new Prng(scenario.seed() ^ USER_SALT)))
