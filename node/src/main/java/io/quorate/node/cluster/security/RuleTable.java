@@ -45,7 +45,7 @@ final class RuleTable {
                     if (rule.deny() && rule.covers(operation, resource)) {
                         return Optional.of(rule);
                     }
-                    if (allowing == null && rule.covers(operation, resource)) {
+                    if (allowing == null && rule.covers(operation, resource) && !isOverruled(user, rule, resource)) {
                         allowing = rule;
                     }
                 }
@@ -53,6 +53,14 @@ final class RuleTable {
             }
         }
         return Optional.ofNullable(allowing);
+    }
+
+    /** A right on the cluster extends to topics only while no rule denies it on the cluster. */
+    private boolean isOverruled(String user, Rule allowing, Resource resource) {
+        return allowing.resource().kind() != resource.kind()
+                && deciding(user, allowing.operation(), allowing.resource())
+                        .filter(Rule::deny)
+                        .isPresent();
     }
 
     /** Skips keys that cannot begin the name. For the name "orders", the search jumps from "orca" down to "or". */

@@ -69,6 +69,8 @@ class AccessStateTest {
         "allow ada CREATE CLUSTER, DESCRIBE, orders, NO_RULE",
         "allow ada ALL CLUSTER, CREATE, orders, NO_RULE",
         "allow ada CREATE CLUSTER;deny ada CREATE TOPIC or*, CREATE, orders, DENIED_BY_RULE",
+        "allow * CREATE CLUSTER;deny ada ALL CLUSTER, CREATE, orders, NO_RULE",
+        "allow * CREATE CLUSTER;allow * CREATE TOPIC *;deny ada ALL CLUSTER, CREATE, orders, ALLOWED_BY_RULE",
         "allow ada ALTER TOPIC orders, ALTER_CONFIGS, orders, ALLOWED_BY_RULE",
         "allow ada ALTER_CONFIGS TOPIC orders, ALTER, orders, NO_RULE",
         "allow ada ALTER_CONFIGS TOPIC orders;deny ada ALTER TOPIC *, ALTER_CONFIGS, orders, DENIED_BY_RULE",
