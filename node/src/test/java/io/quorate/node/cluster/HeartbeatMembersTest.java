@@ -272,6 +272,32 @@ class HeartbeatMembersTest {
     }
 
     @Test
+    @DisplayName(
+            "keeps its partitions while a costly pattern is matched in several turns, and then gets all its topics")
+    void costlyPattern() {
+        start(1);
+        Settings costly = settings(List.of(), "(?:.*){400}[sz]", Strategy.UNIFORM);
+        Consumer a = new Consumer("a", "").join(costly);
+        assertEquals("[[0, 1]]", a.beat());
+        for (int number = 0; number < 12; number++) {
+            cluster.create(number + "a".repeat(240) + (number % 11 == 0 ? "z" : ""), 1, 1, 0)
+                    .value();
+        }
+
+        assertEquals("[[0, 1]]", a.beat());
+        assertEquals(
+                List.of("orders"), group.describe().value().members().get(0).topics());
+
+        Consumer b = new Consumer("b", "").join(costly);
+        a.beat();
+        group.describe()
+                .value()
+                .members()
+                .forEach(member -> assertEquals(3, member.topics().size()));
+        assertTrue(b.epoch > 0);
+    }
+
+    @Test
     @DisplayName("gets the same range of each topic of one size")
     void ranges() {
         start(1);

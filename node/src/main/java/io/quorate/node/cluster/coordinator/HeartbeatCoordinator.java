@@ -46,6 +46,11 @@ public final class HeartbeatCoordinator {
     private static final int WAITING_PAUSE_MILLIS = 200;
     private static final int HEARTBEATS_PER_SESSION = 3;
 
+    /** The node repeats a request that is refused with this reason, and later the client does. */
+    private static final Refusal STILL_MATCHING = Refusal.of(
+                    Refusal.Reason.NO_LEADER, "the coordinator is still matching the regular expression; try again")
+            .retryAfter(WAITING_PAUSE_MILLIS);
+
     private final GroupStateMachine machine;
     private final CommandLog log;
     private final TopicCatalog catalog;
@@ -128,8 +133,16 @@ public final class HeartbeatCoordinator {
             UnaryOperator<List<String>> allowed,
             Consumer<Result<Assignment>> answer) {
         Subscription wishes = merge(before.flatMap(Member::subscription).orElse(Subscription.NONE), beat.settings());
-        patterns.topicsOf(wishes.pattern()).orRefuse(answer, matched -> {
-            List<String> topics = Stream.concat(wishes.topics().stream(), allowed.apply(matched).stream())
+        patterns.topicsOf(wishes.pattern()).orRefuse(answer, found -> {
+            // A member keeps its topics while they are matched again, so that its session goes on.
+            Optional<List<String>> matched =
+                    found.or(() -> before.filter(member -> member.subscription().equals(Optional.of(wishes)))
+                            .map(member -> member.profile().topics()));
+            if (matched.isEmpty()) {
+                answer.accept(new Result.Refused<>(STILL_MATCHING));
+                return;
+            }
+            List<String> topics = Stream.concat(wishes.topics().stream(), allowed.apply(matched.get()).stream())
                     .toList();
             Member.Profile profile = profileOf(beat, before.map(Member::profile), topics);
             Optional<Refusal> full =
@@ -139,7 +152,7 @@ public final class HeartbeatCoordinator {
             } else if (before.isPresent()
                     && before.get().profile().equals(profile)
                     && before.get().subscription().equals(Optional.of(wishes))) {
-                answer.accept(assignmentOf(beat, false));
+                answer.accept(assignmentOf(beat, found.isEmpty()));
             } else {
                 log.submit(
                         new Command.Subscribe(
@@ -178,7 +191,7 @@ public final class HeartbeatCoordinator {
     /**
      * Restarts the session, frees the partitions that the member has given up, and tells it the others.
      *
-     * @param hasChanged whether the member has new wishes, which its partitions do not follow yet
+     * @param hasChanged whether the member has new wishes or topics, which its partitions do not follow yet
      */
     private Result<Assignment> assignmentOf(Heartbeat beat, boolean hasChanged) {
         if (!log.leads()) {

@@ -8,13 +8,16 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.metadata.TopicName;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
  * Finds the topics for the regular expressions of members. RE2 takes time in proportion to the sizes of expression and
- * name, and the limits here keep the first small. Event loop only.
+ * name. The limits here keep the first small, and many names are matched in several calls. Event loop only.
  */
 final class TopicPatterns {
     private static final int MAX_LENGTH = 1_000;
@@ -23,6 +26,9 @@ final class TopicPatterns {
     /** RE2/J writes out every counted repetition while it compiles, and has no limit of its own. */
     private static final int MAX_ESTIMATE = 200_000;
 
+    /** Instructions times characters that one call may match. At worst they take a few dozen milliseconds. */
+    private static final int STEPS_PER_CALL = 2_000_000;
+
     private static final int MAX_REMEMBERED_NAMES = 200_000;
 
     /** The memory of a remembered expression, counted in references to names. */
@@ -30,10 +36,13 @@ final class TopicPatterns {
 
     private static final Pattern COUNT = Pattern.compile("\\{(?:\\d+,)?(\\d+),?\\}");
 
+    /** @param left the names that are still to be matched; valid as long as the catalog keeps its version */
+    private record Search(Iterator<String> left, List<String> topics) {}
+
     private final TopicCatalog catalog;
 
     /** The members of a group share their expression, and repeat it with every heartbeat. */
-    private final Map<String, List<String>> found = new TreeMap<>();
+    private final Map<String, Search> found = new TreeMap<>();
 
     private int rememberedNames;
     private long foundVersion = -1;
@@ -42,25 +51,45 @@ final class TopicPatterns {
         this.catalog = catalog;
     }
 
-    /** Returns the topics whose whole name matches, without internal ones; none for the empty expression. */
-    Result<List<String>> topicsOf(String pattern) {
+    /**
+     * Returns the topics whose whole name matches, without internal ones; none for the empty expression. The result is
+     * empty if names are left for the next call.
+     */
+    Result<Optional<List<String>>> topicsOf(String pattern) {
+        if (pattern.isEmpty()) {
+            return new Result.Ok<>(Optional.of(List.of()));
+        }
         if (foundVersion != catalog.version() || rememberedNames > MAX_REMEMBERED_NAMES) {
             foundVersion = catalog.version();
             found.clear();
             rememberedNames = 0;
         }
-        List<String> known = pattern.isEmpty() ? List.of() : found.get(pattern);
-        if (known != null) {
-            return new Result.Ok<>(known);
+        Search known = found.get(pattern);
+        return known != null && !known.left().hasNext()
+                ? new Result.Ok<>(Optional.of(known.topics()))
+                : compile(pattern)
+                        .map(compiled -> advance(found.computeIfAbsent(pattern, absent -> begin()), compiled));
+    }
+
+    private Search begin() {
+        rememberedNames += NAMES_PER_PATTERN;
+        return new Search(catalog.topics().iterator(), new ArrayList<>());
+    }
+
+    private Optional<List<String>> advance(Search search, Pattern compiled) {
+        int steps = 0;
+        while (search.left().hasNext()) {
+            if (steps >= STEPS_PER_CALL) {
+                return Optional.empty();
+            }
+            String topic = search.left().next();
+            steps += compiled.programSize() * topic.length();
+            if (!TopicName.isInternal(topic) && compiled.matches(topic)) {
+                search.topics().add(topic);
+                rememberedNames++;
+            }
         }
-        return compile(pattern).map(compiled -> {
-            List<String> topics = catalog.topics().stream()
-                    .filter(topic -> !TopicName.isInternal(topic) && compiled.matches(topic))
-                    .toList();
-            found.put(pattern, topics);
-            rememberedNames += NAMES_PER_PATTERN + topics.size();
-            return topics;
-        });
+        return Optional.of(search.topics());
     }
 
     static Result<Pattern> compile(String pattern) {
