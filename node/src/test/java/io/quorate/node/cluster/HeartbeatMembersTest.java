@@ -4,6 +4,7 @@ package io.quorate.node.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.ClassicGroupApi;
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.HeartbeatApi;
 import io.quorate.node.api.HeartbeatApi.Assignment;
@@ -310,6 +311,22 @@ class HeartbeatMembersTest {
 
         assertEquals("[[0, 1, 2], [0, 1, 2]]", a.beat());
         assertEquals("[[3, 4], [3, 4]]", b.beat());
+    }
+
+    @Test
+    @DisplayName("can be removed by an operator, unlike one of Quorate's own members, whose lease would go on")
+    void removedByOperator() {
+        start(1);
+        owner("a", "pod");
+        ClassicGroupApi.Sender byInstance = new ClassicGroupApi.Sender("billing", "", "pod");
+        assertTrue(group.<Boolean>ask((api, answer) -> api.classic().leave(byInstance, answer))
+                .value());
+        group.work(1_500, group.join("own", "pod", "orders"));
+
+        Answer<Boolean> removal = group.ask((api, answer) -> api.classic().leave(byInstance, answer));
+
+        assertEquals(Reason.GROUP_CONFLICT, removal.refusal().reason());
+        assertEquals(1, group.describe().value().members().size());
     }
 
     @Test

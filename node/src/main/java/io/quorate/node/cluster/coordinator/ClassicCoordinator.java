@@ -122,6 +122,10 @@ public final class ClassicCoordinator {
         if (group == null) {
             return new Result.Refused<>(GroupRefusals.unknownMember(sender.group(), sender.memberId()));
         }
+        // Their leases would outlast the removal, so their partitions would have two owners.
+        if (group.kind() == Kind.MANAGED && !group.members().isEmpty() && !group.hasSubscribers()) {
+            return new Result.Refused<>(GroupRefusals.otherProtocol(group));
+        }
         Optional<Member> member = sender.memberId().isEmpty()
                 ? group.instance(sender.instanceId())
                 : Optional.ofNullable(group.members().get(sender.memberId())).filter(known -> is(known, sender));

@@ -123,7 +123,7 @@ public final class GroupRefusals {
     }
 
     /** The protocols differ in when a member loses its partitions, so one group has members of only one of them. */
-    static Refusal otherProtocol(Group group) {
+    public static Refusal otherProtocol(Group group) {
         String managed = group.hasSubscribers() ? "Kafka's protocol \"consumer\" (KIP-848)" : "Quorate's own protocol";
         return conflict(
                 group,
