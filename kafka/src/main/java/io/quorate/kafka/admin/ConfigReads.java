@@ -43,8 +43,9 @@ record ConfigReads(Protocol.Host host) {
         Lookups.read(
                 request,
                 Actions.DESCRIBE_SETTINGS,
-                grant -> {
-                    asked.forEach((resource, keys) -> description.add(resource, keys, configsOf(grant, resource)));
+                (grant, current) -> {
+                    asked.forEach(
+                            (resource, keys) -> description.add(resource, keys, configsOf(grant, resource, current)));
                     return new Result.Ok<>(description);
                 },
                 result -> {
@@ -56,7 +57,7 @@ record ConfigReads(Protocol.Host host) {
                 });
     }
 
-    private Result<List<ConfigValue>> configsOf(Grant grant, ConfigResource resource) {
+    private Result<List<ConfigValue>> configsOf(Grant grant, ConfigResource resource, boolean current) {
         boolean isTopic = resource.type() == ConfigResource.TOPIC;
         if (!isTopic && resource.type() != ConfigResource.BROKER) {
             return new Result.Refused<>(ConfigResource.OTHER_TYPE);
@@ -68,6 +69,8 @@ record ConfigReads(Protocol.Host host) {
         }
         if (isTopic) {
             return Lookups.topic(grant, resource.name())
+                    // The topic may be newer than this registry.
+                    .mapRefusal(unknown -> current ? unknown : Lookups.NOT_CURRENT)
                     .map(topic -> TopicConfigs.describe(
                             topic.settings(),
                             topic.replicationFactor(),
@@ -96,7 +99,7 @@ record ConfigReads(Protocol.Host host) {
         Lookups.read(
                 request,
                 Actions.DESCRIBE_CLUSTER_SETTINGS.named("ListConfigResources"),
-                grant -> Lookups.topology(grant).map(topology -> Stream.concat(
+                (grant, current) -> Lookups.topology(grant).map(topology -> Stream.concat(
                                 grant.topics().stream()
                                         .map(topic -> new ConfigResource(ConfigResource.TOPIC, topic.name())),
                                 topology.members().stream()

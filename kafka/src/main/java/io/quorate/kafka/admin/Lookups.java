@@ -15,6 +15,7 @@ import io.quorate.node.door.access.Action;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.door.access.VisibleCluster;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
@@ -24,7 +25,10 @@ final class Lookups {
     /** How long a request without a time limit of its own waits for the metadata leader. */
     static final long PATIENCE_MILLIS = 10_000;
 
-    private static final Refusal NOT_CURRENT =
+    /** The wait for the registry if the answer is better a little old than late. */
+    private static final long READ_MILLIS = 800;
+
+    static final Refusal NOT_CURRENT =
             Refusal.of(Reason.NO_LEADER, "this node has not heard from the metadata leader in time; try again");
 
     private Lookups() {}
@@ -56,25 +60,39 @@ final class Lookups {
                                 Refusal.of(Reason.PERMISSION_DENIED, "this needs the right to describe the cluster")));
     }
 
-    /** Answers from a registry that has all acknowledged changes, or from an older one if the leader is silent. */
-    static <T> void read(Request<?> request, Action action, Function<Grant, Result<T>> read, Consumer<Result<T>> then) {
-        request.enterWithinQuota(
-                action,
-                (grant, answer) -> grant.node()
-                        .whenCurrent(() -> request.connection().guard(() -> answer.accept(read.apply(grant)))),
-                then);
+    /**
+     * Answers from a registry that has all acknowledged changes, or from an older one if the leader is silent.
+     *
+     * @param read gets false for an older registry
+     */
+    static <T> void read(
+            Request<?> request, Action action, BiFunction<Grant, Boolean, Result<T>> read, Consumer<Result<T>> then) {
+        catchUp(request, action, READ_MILLIS, read, then);
     }
 
     /** Like {@link #read}, but refuses instead of using an older registry. A change must not build on that. */
     static <T> void plan(Request<?> request, Action action, Function<Grant, Result<T>> plan, Consumer<Result<T>> then) {
+        catchUp(
+                request,
+                action,
+                PATIENCE_MILLIS,
+                (grant, current) -> current ? plan.apply(grant) : new Result.Refused<>(NOT_CURRENT),
+                then);
+    }
+
+    private static <T> void catchUp(
+            Request<?> request,
+            Action action,
+            long limitMillis,
+            BiFunction<Grant, Boolean, Result<T>> work,
+            Consumer<Result<T>> then) {
         request.enterWithinQuota(
                 action,
                 (grant, answer) -> topology(grant)
                         .orRefuse(
                                 answer,
-                                topology -> topology.whenCurrent(PATIENCE_MILLIS, current -> request.connection()
-                                        .guard(() -> answer.accept(
-                                                current ? plan.apply(grant) : new Result.Refused<>(NOT_CURRENT))))),
+                                topology -> topology.whenCurrent(limitMillis, current -> request.connection()
+                                        .guard(() -> answer.accept(work.apply(grant, current))))),
                 then);
     }
 

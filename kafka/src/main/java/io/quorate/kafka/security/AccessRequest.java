@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * A request about users, rules or quotas that has passed the door. It reads this node's registry, and makes its changes
@@ -27,6 +28,12 @@ import java.util.function.Consumer;
 final class AccessRequest {
     /** These requests name no time. Kafka's clients wait 30 s for an answer. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+    /** Several times as long as an election takes. */
+    private static final long CATCH_UP_MILLIS = 2_000;
+
+    private static final Failure BEHIND = new Failure(
+            Errors.REQUEST_TIMED_OUT, "nothing was changed: this node cannot reach the metadata leader; try again");
 
     final Grant grant;
 
@@ -41,7 +48,7 @@ final class AccessRequest {
         this.deadlineNanos = host.loop().clock().nanoTime() + PATIENCE_NANOS;
     }
 
-    /** Passes the door, and waits until the registry has every acknowledged change. */
+    /** Passes the door, and waits a moment for the registry. It goes on with an older one if the leader is silent. */
     static void open(
             Protocol.Host host,
             Request<?> request,
@@ -54,6 +61,29 @@ final class AccessRequest {
                 result -> result.ifOkOrElse(
                         grant -> onAllowed.accept(new AccessRequest(host, request, grant)),
                         refusal -> onRefused.accept(Failure.of(refusal))));
+    }
+
+    /** Like {@link #open}, but refuses an older registry. A removal would succeed there without removing anything. */
+    static void openToChange(
+            Protocol.Host host,
+            Request<?> request,
+            Action reading,
+            Consumer<AccessRequest> onAllowed,
+            Consumer<Failure> onRefused) {
+        open(
+                host,
+                request,
+                reading,
+                access -> host.door()
+                        .topology()
+                        .ifPresentOrElse(
+                                topology -> topology.whenCurrent(CATCH_UP_MILLIS, current -> request.connection()
+                                        .guard(
+                                                current
+                                                        ? () -> onAllowed.accept(access)
+                                                        : () -> onRefused.accept(BEHIND))),
+                                () -> onRefused.accept(BEHIND)),
+                onRefused);
     }
 
     AccessState state() {

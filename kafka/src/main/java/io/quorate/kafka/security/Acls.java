@@ -90,14 +90,14 @@ record Acls(Protocol.Host host) {
                 asked.permissionType());
         String user =
                 Optional.ofNullable(filter.principal()).flatMap(Binding::userIn).orElse("");
-        open(
+        Consumer<Failure> refuse = failure -> request.answer(
+                new DescribeAclsResponseData().setErrorCode(failure.code()).setErrorMessage(failure.message()));
+        AccessRequest.open(
+                host,
                 request,
-                "DescribeAcls",
-                user,
-                access -> request.answer(described(access.grant.rulesOf(user), filter)),
-                failure -> request.answer(new DescribeAclsResponseData()
-                        .setErrorCode(failure.code())
-                        .setErrorMessage(failure.message())));
+                Actions.listAcls(user).named("DescribeAcls"),
+                unlessOff(access -> request.answer(described(access.grant.rulesOf(user), filter)), refuse),
+                refuse);
     }
 
     private static DescribeAclsResponseData described(List<Rule> rules, BindingFilter filter) {
@@ -125,10 +125,9 @@ record Acls(Protocol.Host host) {
                     .add(failed(new AclCreationResult(), failure)));
             request.answer(response);
         };
-        open(
+        openToChange(
                 request,
                 "CreateAcls",
-                "",
                 access -> add(access, wantedIn(request.body(), response), () -> request.answer(response)),
                 refuseAll);
     }
@@ -173,10 +172,9 @@ record Acls(Protocol.Host host) {
     /** A rule that several filters match is reported under the first, so the answer is no larger than all rules. */
     void delete(Request<DeleteAclsRequestData> request) {
         DeleteAclsResponseData response = new DeleteAclsResponseData();
-        open(
+        openToChange(
                 request,
                 "DeleteAcls",
-                "",
                 access -> {
                     Map<Binding, Rule> left = new LinkedHashMap<>();
                     access.grant.rulesOf("").forEach(rule -> left.put(Binding.of(rule), rule));
@@ -239,24 +237,19 @@ record Acls(Protocol.Host host) {
                 then);
     }
 
-    /** @param user the only one whose rules the request reads; empty for all */
-    private void open(
-            Request<?> request,
-            String api,
-            String user,
-            Consumer<AccessRequest> onAllowed,
-            Consumer<Failure> onRefused) {
-        AccessRequest.open(
-                host,
-                request,
-                Actions.listAcls(user).named(api),
-                access -> {
-                    if (access.state().mode() == SecurityMode.OFF) {
-                        onRefused.accept(OPEN);
-                    } else {
-                        onAllowed.accept(access);
-                    }
-                },
-                onRefused);
+    private void openToChange(
+            Request<?> request, String api, Consumer<AccessRequest> onAllowed, Consumer<Failure> onRefused) {
+        AccessRequest.openToChange(
+                host, request, Actions.listAcls("").named(api), unlessOff(onAllowed, onRefused), onRefused);
+    }
+
+    private static Consumer<AccessRequest> unlessOff(Consumer<AccessRequest> onAllowed, Consumer<Failure> onRefused) {
+        return access -> {
+            if (access.state().mode() == SecurityMode.OFF) {
+                onRefused.accept(OPEN);
+            } else {
+                onAllowed.accept(access);
+            }
+        };
     }
 }

@@ -107,7 +107,7 @@ record ClientQuotas(Protocol.Host host) {
     void alter(Request<AlterClientQuotasRequestData> request) {
         AlterClientQuotasResponseData response = new AlterClientQuotasResponseData();
         List<AlterClientQuotasRequestData.EntryData> entries = request.body().entries();
-        AccessRequest.open(
+        AccessRequest.openToChange(
                 host,
                 request,
                 Actions.LIST_QUOTAS.named("AlterClientQuotas"),

@@ -73,7 +73,7 @@ record ScramCredentials(Protocol.Host host) {
     void alter(Request<AlterUserScramCredentialsRequestData> request) {
         Map<String, List<SetScramRecordRequest>> byUser = changesIn(request.body());
         AlterUserScramCredentialsResponseData response = new AlterUserScramCredentialsResponseData();
-        AccessRequest.open(
+        AccessRequest.openToChange(
                 host,
                 request,
                 Actions.LIST_USERS.named("AlterUserScramCredentials"),
