@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.quorate.node.api.ClassicGroupApi;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.GroupApi;
@@ -17,6 +18,8 @@ import io.quorate.node.api.GroupMembers.Assigned;
 import io.quorate.node.api.GroupOffsets;
 import io.quorate.node.api.GroupOffsets.Target;
 import io.quorate.node.api.GroupOffsets.To;
+import io.quorate.node.api.HeartbeatApi;
+import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.OffsetApi.Offset;
 import io.quorate.node.api.OffsetApi.Sender;
 import io.quorate.node.api.Refusal;
@@ -26,6 +29,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.VirtualCluster.Answer;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.server.metrics.NodeMetrics;
+import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -370,6 +374,50 @@ class GroupOffsetsTest {
         assertEquals(2, values.get("quorate_group_lag_records/billing"));
         assertEquals(1, values.get("quorate_group_members/billing"));
         assertEquals(1, values.get("quorate_group_rebalances"));
+        assertEquals(1, values.get("quorate_group_commits"));
+    }
+
+    @Test
+    @DisplayName("show in the metrics also for Kafka's members of both protocols")
+    void metricsOfKafka() {
+        startMeasured();
+        cluster.append(orders, plain("a", "b", "c"));
+        ClassicGroupApi.Sender classic = new ClassicGroupApi.Sender("billing", "m", "");
+        ClassicGroupApi.Join join = new ClassicGroupApi.Join(
+                classic,
+                true,
+                "",
+                9_000,
+                9_000,
+                "consumer",
+                List.of(new ClassicGroupApi.Offer("range", Payload.EMPTY)));
+        HeartbeatApi.Settings settings = new HeartbeatApi.Settings(
+                OptionalInt.of(9_000),
+                Optional.of(List.of("orders")),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
+        HeartbeatApi.Heartbeat beat = new HeartbeatApi.Heartbeat(
+                "mail", new OffsetApi.Sender("m", "", HeartbeatApi.JOIN), "", 9_000, settings, Optional.empty());
+
+        long generation = group.<ClassicGroupApi.Generation>ask(
+                        (api, answer) -> api.classic().join(join, answer))
+                .value()
+                .number();
+        ClassicGroupApi.Sync sync = new ClassicGroupApi.Sync(classic, generation, "", "", Map.of());
+        group.<ClassicGroupApi.Synced>ask((api, answer) -> api.classic().sync(sync, answer))
+                .value();
+        group.replace(new OffsetApi.Sender("m", "", generation), orders, 1).value();
+        group.<HeartbeatApi.Assignment>ask((api, answer) -> api.heartbeats().heartbeat(beat, all -> all, answer))
+                .value();
+        cluster.run(1_500);
+
+        Map<String, Double> values = scrape();
+        assertEquals(1, values.get("quorate_group_members/billing"));
+        assertEquals(1, values.get("quorate_group_members/mail"));
+        assertEquals(2, values.get("quorate_group_lag_records/billing"));
+        assertEquals(3, values.get("quorate_group_lag_records/mail"));
+        assertEquals(2, values.get("quorate_group_rebalances"));
         assertEquals(1, values.get("quorate_group_commits"));
     }
 
