@@ -19,7 +19,10 @@ import java.util.function.LongSupplier;
 
 /**
  * Asks each peer for all that it has of the entries that are about to be given up. A repair needs one peer with the whole
- * damaged range and the entry after it, so it leaves the parts that lagging or damaged peers have. Event loop only.
+ * damaged range and the entry after it, so it leaves the parts that lagging or damaged peers have.
+ *
+ * <p>An entry that a peer has trimmed is not lost: its effect is in that peer's snapshot. A marker in its place would give
+ * this replica another state, so the search fails. Event loop only.
  */
 final class CopySearch {
     /** A peer drops a request while it answers another one. */
@@ -119,15 +122,20 @@ final class CopySearch {
     void onReply(NodeId from, PeerMessage.RepairReply reply) {
         timer.cancel();
         check.onReply(from, reply);
+        if (reply.firstIndex() > wanted) {
+            String cure = reply.intactEnd() == 0
+                    ? "so its snapshot repairs this log; wait for that"
+                    : "but is damaged too: accept the loss there first, or " + WITHOUT_PEER;
+            fail("node " + from.value() + " has trimmed the damaged entries, " + cure);
+            return;
+        }
         List<LogEntry> entries = reply.entries();
         if (!PartitionReplica.areIntactBatches(entries)) {
             fail("node " + from.value() + " sent damaged entries; try again, or " + WITHOUT_PEER);
             return;
         }
         entries.stream().filter(entry -> !LossMarker.isOne(entry)).forEach(this::keep);
-        long next = entries.isEmpty()
-                ? reply.firstIndex()
-                : entries.get(entries.size() - 1).index() + 1;
+        long next = entries.isEmpty() ? wanted : entries.get(entries.size() - 1).index() + 1;
         if (bytes > ReplicaRepair.PART_BYTES) {
             fail("node " + from.value() + " still has damaged entries, and at most " + ReplicaRepair.PART_BYTES
                     + " bytes of them can be taken: accept the loss there first, or " + WITHOUT_PEER);

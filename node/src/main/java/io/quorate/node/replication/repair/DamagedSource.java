@@ -47,10 +47,13 @@ final class DamagedSource {
                 fault -> answer(from, request, List.of()));
     }
 
-    /** The first intact entries of the range. They start later if its first entry is damaged or trimmed. Blocks. */
+    /** The first intact entries of the range; none if its first entry is trimmed. Blocks. */
     private List<LogEntry> intact(PeerMessage.RepairRequest request) {
+        long index = request.fromIndex();
+        if (index < store.firstIndex()) {
+            return List.of();
+        }
         long last = Math.min(request.toIndex(), intactEnd() - 1);
-        long index = Math.max(request.fromIndex(), store.firstIndex());
         for (int tried = 0; index <= last && tried < LOOK_AHEAD_ENTRIES; tried++) {
             List<LogEntry> found = read(index, last);
             if (found.isEmpty() && index < last) {
@@ -93,13 +96,15 @@ final class DamagedSource {
     }
 
     private void reply(NodeId to, PeerMessage.RepairRequest request, List<LogEntry> entries) {
+        // Outside of a comparison, a later start would make the peer ask for a snapshot, which this log does not send.
+        long firstIndex = request.toCompare() ? Math.max(request.fromIndex(), store.firstIndex()) : request.fromIndex();
         transport.send(
                 to,
                 new PeerMessage.RepairReply(
                         request.groupId(),
                         request.round(),
                         EntryId.NONE,
-                        request.fromIndex(),
+                        firstIndex,
                         intactEnd(),
                         store.losses().youngEnd(),
                         entries));
