@@ -33,7 +33,7 @@ public final class Request<Q extends ApiMessage> {
 
     /** Reads the request. An ApiVersions request in an unknown version counts as an empty one in version 0. */
     Request(Connection connection, Apis.Api<Q> api, short version, byte[] frame) {
-        RequestReader reader = new RequestReader(frame);
+        RequestReader reader = new RequestReader(frame, connection.loop.clock());
         boolean known = api.serves(version);
         this.api = api;
         this.connection = connection;

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.wire;
 
+import io.quorate.node.seam.Clock;
 import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Message;
 
@@ -16,11 +18,23 @@ final class RequestReader extends ByteBufferAccessor {
     /** The heap for one field, with its share of the object and the list that hold it. */
     private static final int FIELD_BYTES = 48;
 
+    /**
+     * The codec puts many arrays into hash tables, where equal or colliding keys take quadratic time: minutes for a frame
+     * of 600 KB. Only the clock shows that from outside. The largest ordinary request takes a small part of this time.
+     */
+    private static final long MAX_MILLIS = 250;
+
+    /** The time counts from the first look at the clock. So small requests are never timed. */
+    private static final int FIELDS_PER_LOOK = 1_024;
+
+    private final Clock clock;
+    private long firstLookNanos;
     private int fields;
     private long copiedBytes;
 
-    RequestReader(byte[] frame) {
+    RequestReader(byte[] frame, Clock clock) {
         super(ByteBuffer.wrap(frame));
+        this.clock = clock;
     }
 
     /** Fills the message with the next bytes. */
@@ -90,6 +104,19 @@ final class RequestReader extends ByteBufferAccessor {
         if (++fields > MAX_FIELDS) {
             throw new BadFrameException(
                     "its request has more than " + MAX_FIELDS + " fields; send several smaller requests");
+        }
+        if (fields % FIELDS_PER_LOOK == 0) {
+            checkTime();
+        }
+    }
+
+    private void checkTime() {
+        long now = clock.nanoTime();
+        if (fields == FIELDS_PER_LOOK) {
+            firstLookNanos = now;
+        } else if (TimeUnit.NANOSECONDS.toMillis(now - firstLookNanos) > MAX_MILLIS) {
+            throw new BadFrameException("its request takes more than " + MAX_MILLIS
+                    + " ms to read; name nothing twice, and send several smaller requests");
         }
     }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
+import io.quorate.node.seam.Clock;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Random;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -20,6 +22,18 @@ import org.junit.jupiter.api.Test;
 class RequestReaderTest {
     private static final int SEEDS = Integer.getInteger("fuzz.seeds", 20_000);
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    private static final Clock CLOCK = new Clock() {
+        @Override
+        public long nanoTime() {
+            return System.nanoTime();
+        }
+
+        @Override
+        public long currentTimeMillis() {
+            return System.currentTimeMillis();
+        }
+    };
 
     /** Lengths and counts are mostly small, or as large as their type allows. */
     private static final byte[] TELLING_BYTES = {0, 0, 0, 0, 1, 1, 2, 3, 0x7f, -1, -1};
@@ -43,7 +57,7 @@ class RequestReaderTest {
             long before = THREADS.getCurrentThreadAllocatedBytes();
 
             try {
-                new RequestReader(frame).read(request, version);
+                new RequestReader(frame, CLOCK).read(request, version);
             } catch (BadFrameException bad) {
                 refused++;
             }
@@ -56,6 +70,20 @@ class RequestReaderTest {
     }
 
     @Test
+    @DisplayName("refuses an array of 100,000 topics with one name, for which the codec would take minutes")
+    void sameKey() {
+        int topics = 100_000;
+        byte[] frame = ByteBuffer.allocate(12 + topics * (Short.BYTES + Integer.BYTES))
+                .putInt(8, topics)
+                .array();
+
+        BadFrameException refusal = assertThrows(BadFrameException.class, () -> new RequestReader(frame, CLOCK)
+                .read(new ProduceRequestData(), (short) 3));
+
+        assertTrue(refusal.getMessage().contains("250 ms"), refusal.getMessage());
+    }
+
+    @Test
     @DisplayName("refuses a frame with a million empty elements, and names the limit")
     void manyElements() {
         int topics = 1_000_000;
@@ -63,8 +91,8 @@ class RequestReaderTest {
                 .putInt(topics)
                 .array();
 
-        BadFrameException refusal = assertThrows(
-                BadFrameException.class, () -> new RequestReader(frame).read(new MetadataRequestData(), (short) 1));
+        BadFrameException refusal = assertThrows(BadFrameException.class, () -> new RequestReader(frame, CLOCK)
+                .read(new MetadataRequestData(), (short) 1));
 
         assertTrue(refusal.getMessage().contains(String.valueOf(RequestReader.MAX_FIELDS)), refusal.getMessage());
     }
