@@ -20,6 +20,7 @@ import io.quorate.client.security.Resource;
 import io.quorate.client.security.Rule;
 import io.quorate.client.security.SecurityAdmin;
 import io.quorate.client.security.UserChange;
+import io.quorate.live.Await;
 import io.quorate.node.config.HostPort;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
@@ -27,7 +28,9 @@ import io.quorate.wire.tls.Pem;
 import io.quorate.wire.tls.Trust;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -121,6 +124,36 @@ class ProduceAccessTest {
         security.alterUser(user, UserChange.NONE.withDisabled(true));
 
         assertTrue(client.isClosedByNode());
+    }
+
+    @Test
+    @DisplayName("beyond its quota of writes does not hold up the other requests of its user")
+    void otherRequests() {
+        security.setQuota(user, Quota.EMPTY.withWriteBytesPerSecond(10_000));
+        produce(client, topic, plain("x".repeat(29_000)));
+
+        // A request that had waited for the quota would leave no debt to the next batch.
+        idOf(client, topic);
+        long start = System.nanoTime();
+        produce(client, topic, plain("held"));
+
+        assertTrue(System.nanoTime() - start > TimeUnit.MILLISECONDS.toNanos(500), "the batch waits, and only it");
+    }
+
+    @Test
+    @DisplayName("has all its batches with acks=0 appended, although it closes the connection while they wait")
+    void closeWhileHeld() throws Exception {
+        security.setQuota(user, Quota.EMPTY.withWriteBytesPerSecond(10_000));
+        for (String value : List.of("x".repeat(7_000), "second", "third")) {
+            client.sendOneWay(request(topic, plain(value)).setAcks((short) 0), Produces.BY_NAME);
+        }
+
+        client.close();
+
+        Await.until(
+                "all records",
+                Duration.ofSeconds(5),
+                () -> stored(cluster, topic).size() == 4);
     }
 
     @Test

@@ -15,11 +15,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.TopicOptions;
+import io.quorate.live.Await;
+import io.quorate.node.door.stream.AppendSession;
 import io.quorate.node.door.stream.OpenStreams;
 import io.quorate.node.replication.partition.ProducerTable;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -152,6 +156,23 @@ class ProduceTest {
                 Errors.INVALID_REQUIRED_ACKS,
                 errorOf(produce(client, request(topic, plain("two")).setAcks((short) 2), 9)));
         assertEquals(List.of("none", "one"), stored(cluster, topic));
+    }
+
+    @Test
+    @DisplayName("all batches with acks=0 are appended, although the client closes its connection right after them")
+    void closeWithoutAcks() throws Exception {
+        List<String> sent = IntStream.range(0, 2 * AppendSession.MAX_UNANSWERED_BATCHES)
+                .mapToObj(String::valueOf)
+                .toList();
+        ByteArrayOutputStream frames = new ByteArrayOutputStream();
+        sent.forEach(value ->
+                frames.writeBytes(client.frameOf(request(topic, plain(value)).setAcks((short) 0), 9)));
+
+        client.write(frames.toByteArray());
+        client.close();
+
+        Await.until("all records", Duration.ofSeconds(5), () -> stored(cluster, topic)
+                .equals(sent));
     }
 
     @Test

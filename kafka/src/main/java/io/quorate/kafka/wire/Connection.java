@@ -6,6 +6,8 @@ import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.door.Door;
@@ -26,6 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.apache.kafka.common.message.ApiMessageType;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,6 +95,10 @@ public final class Connection {
     private boolean hasTurn;
     private boolean advancing;
     private boolean finishing;
+
+    /** Whether the client has closed its side. A producer with acks=0 does so as soon as it has sent its batches. */
+    private boolean inputEnded;
+
     private boolean closed;
 
     Connection(OpenConnections all, Channel channel, Origin origin, Optional<Refusal> barred) {
@@ -107,6 +114,7 @@ public final class Connection {
     }
 
     void start() {
+        channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         channel.pipeline().addLast(new Socket());
         channel.closeFuture().addListener(done -> release());
         watch = loop.schedule(PATIENCE_NANOS, this::checkSilence);
@@ -236,7 +244,8 @@ public final class Connection {
             } while (startNext());
         });
         advancing = false;
-        if (finishing && (unanswered.isEmpty() || !unanswered.element().api.overlaps())) {
+        boolean startsNoMore = finishing || (inputEnded && wantsBytes());
+        if (startsNoMore && (unanswered.isEmpty() || !unanswered.element().api.overlaps())) {
             close();
         }
         channel.config().setAutoRead(wantsBytes());
@@ -288,7 +297,7 @@ public final class Connection {
             loginWithoutCredentials();
             return true;
         }
-        if (!takeTurn()) {
+        if (!takeTurn(api)) {
             return false;
         }
         next = null;
@@ -306,14 +315,19 @@ public final class Connection {
         return unanswered.isEmpty() && outbox.isEmpty();
     }
 
-    private boolean takeTurn() {
+    private boolean takeTurn(Apis.Api<?> api) {
         if (caller.isPresent() && !hasTurn && !awaitsTurn) {
             awaitsTurn = true;
-            caller.get().pace().next(() -> {
+            Runnable onTurn = () -> {
                 awaitsTurn = false;
                 hasTurn = true;
                 advance();
-            });
+            };
+            if (api.type() == ApiMessageType.PRODUCE) {
+                caller.get().pace().next(onTurn);
+            } else {
+                caller.get().pace().nextWithoutBatch(onTurn);
+            }
         }
         boolean granted = hasTurn || caller.isEmpty();
         hasTurn = false;
@@ -389,6 +403,14 @@ public final class Connection {
             } else {
                 activeNanos = loop.clock().nanoTime();
                 guard(() -> inbox.receive(bytes, advance));
+            }
+        }
+
+        @Override
+        public void userEventTriggered(ChannelHandlerContext context, Object event) {
+            if (event instanceof ChannelInputShutdownEvent) {
+                inputEnded = true;
+                advance();
             }
         }
 

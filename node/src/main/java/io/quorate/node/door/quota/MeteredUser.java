@@ -105,6 +105,13 @@ final class MeteredUser implements Tenant {
         return bucket.pausesStreams() && whyNoBatch().isEmpty() ? Optional.of(bucket) : Optional.empty();
     }
 
+    /** The same for a message without a batch. */
+    Optional<TokenBucket> pausingRequests() {
+        return requests.pausesStreams() && whyNoRequest(MAX_DEBT_MILLIS).isEmpty()
+                ? Optional.of(requests)
+                : Optional.empty();
+    }
+
     private Optional<Refusal> whyNoBatch() {
         return whyNoWrite(MAX_DEBT_MILLIS).or(() -> whyNoRequest(MAX_DEBT_MILLIS));
     }

@@ -31,6 +31,13 @@ public final class Pace {
         pausedBy.ifPresentOrElse(bucket -> bucket.pause(awaitSlice), awaitSlice);
     }
 
+    /** Like {@link #next} for a message that writes no records, such as a heartbeat. The quota of writes spares it. */
+    public void nextWithoutBatch(Runnable takeMessage) {
+        this.takeMessage = takeMessage;
+        pausedBy = tenant instanceof MeteredUser user ? user.pausingRequests() : Optional.empty();
+        pausedBy.ifPresentOrElse(bucket -> bucket.pause(awaitSlice), awaitSlice);
+    }
+
     /** Runs the work on a message, and counts its time. */
     public void measure(Runnable work) {
         slices.measure(work);
