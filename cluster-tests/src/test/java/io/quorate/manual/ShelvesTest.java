@@ -13,6 +13,7 @@ import java.util.function.Predicate;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.kafka.common.message.ApiMessageType;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -45,6 +46,8 @@ class ShelvesTest {
     void classes() {
         Set<String> hidden = new TreeSet<>();
         Set<String> offered = new TreeSet<>(NOT_CLASSES);
+        // Classes are named after the APIs of Kafka that they serve.
+        Stream.of(ApiMessageType.values()).forEach(api -> offered.add(api.name));
         for (Path file : Pages.files(name -> name.endsWith(".java") || name.endsWith(".proto"))) {
             boolean isPublic = PUBLIC_SOURCE
                     .matcher(Pages.ROOT.relativize(file).toString())
