@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A cluster of processes on this machine. Each node has free ports and a directory of its own. */
-final class LiveCluster implements AutoCloseable {
+public final class LiveCluster implements AutoCloseable {
     /**
      * Ports are below the range for outgoing connections. In that range, a client that dials a stopped node may get the
      * node's port as its own and connect to itself. The node could then not listen.
@@ -301,7 +301,7 @@ final class LiveCluster implements AutoCloseable {
     }
 
     /** Finds different ports that are free now. */
-    static List<Integer> freePorts(int count) {
+    public static List<Integer> freePorts(int count) {
         return Stream.generate(LiveCluster::freePort).distinct().limit(count).toList();
     }
 

@@ -15,11 +15,11 @@ import java.util.regex.Pattern;
  * @param language the language that the page names; may be empty
  * @param notRun   the reason not to run the block, from an HTML comment above it
  */
-record CodeBlock(int line, String language, String text, Optional<String> notRun) {
+public record CodeBlock(int line, String language, String text, Optional<String> notRun) {
     private static final Pattern FENCE = Pattern.compile("^```(\\w*)\\s*$");
     private static final Pattern NOT_RUN = Pattern.compile("^<!-- not run: (\\S.*\\S) -->$");
 
-    static List<CodeBlock> of(Path page) {
+    public static List<CodeBlock> of(Path page) {
         List<CodeBlock> blocks = new ArrayList<>();
         List<String> lines = Pages.lines(page);
         Optional<String> reason = Optional.empty();

@@ -15,11 +15,11 @@ import java.util.stream.IntStream;
  * @param doubled   further copies of a record
  * @param reordered records whose first copy came after that of a later record in their partition
  */
-record Count(int lost, int doubled, int reordered) {
-    static final Count NONE = new Count(0, 0, 0);
+public record Count(int lost, int doubled, int reordered) {
+    public static final Count NONE = new Count(0, 0, 0);
 
     /** Compares records, in the order in which they came, with the numbers from 0 to {@code sent - 1}. */
-    static Count of(int sent, List<Seen> records) {
+    public static Count of(int sent, List<Seen> records) {
         Set<Integer> numbers = new HashSet<>();
         Map<Integer, Integer> highest = new HashMap<>();
         int doubled = 0;
@@ -41,7 +41,7 @@ record Count(int lost, int doubled, int reordered) {
     }
 
     /** For a client that promises each record at least once. */
-    Count withoutDoubled() {
+    public Count withoutDoubled() {
         return new Count(lost, 0, reordered);
     }
 }

@@ -24,11 +24,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 
 /** A running driver of a client, in a process or a thread. */
-final class Driver implements AutoCloseable {
-    static final Duration LIMIT = Duration.ofSeconds(30);
+public final class Driver implements AutoCloseable {
+    public static final Duration LIMIT = Duration.ofSeconds(30);
 
     /** A line of the output, and when it came. */
-    record Line(String text, long nanos) {}
+    public record Line(String text, long nanos) {}
 
     private final PrintStream input;
     private final Queue<Line> output = new ConcurrentLinkedQueue<>();
@@ -46,7 +46,7 @@ final class Driver implements AutoCloseable {
                 .thenCompose(done -> exit);
     }
 
-    static Driver inProcess(List<String> command) throws IOException {
+    public static Driver inProcess(List<String> command) throws IOException {
         Process process = new ProcessBuilder(command).start();
         return new Driver(
                 process.getOutputStream(),
@@ -115,23 +115,23 @@ final class Driver implements AutoCloseable {
     }
 
     /** Gives a command to the verb {@code administer}, and returns its answer. */
-    String ask(String command) {
+    public String ask(String command) {
         int before = output.size();
         write(command + "\n");
         await("it answers " + command, () -> output.size() > before);
         return output().get(before).text();
     }
 
-    List<Line> output() {
+    public List<Line> output() {
         return List.copyOf(output);
     }
 
-    String errors() {
+    public String errors() {
         return String.join("\n", errors);
     }
 
     /** Waits for a condition that needs this driver. A failure has the driver's errors. */
-    void await(String what, Await.Condition condition) {
+    public void await(String what, Await.Condition condition) {
         try {
             Await.until(what, LIMIT, () -> {
                 boolean ended = status.isDone();
@@ -156,7 +156,7 @@ final class Driver implements AutoCloseable {
     }
 
     /** Ends the input. The driver must end without a failure. */
-    void finish() {
+    public void finish() {
         assertEquals(0, end(), this::errors);
     }
 

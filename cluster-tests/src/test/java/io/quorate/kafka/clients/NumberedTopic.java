@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /** A topic of numbered records, and a group of the same name. It looks at both with Quorate's own client. */
-final class NumberedTopic {
+public final class NumberedTopic {
     private static final AtomicInteger NAMES = new AtomicInteger();
 
     final String name = "topic-" + NAMES.incrementAndGet();
@@ -43,7 +43,7 @@ final class NumberedTopic {
         return topic;
     }
 
-    static String valueOf(int number) {
+    public static String valueOf(int number) {
         return "the-value-of-record-" + number;
     }
 

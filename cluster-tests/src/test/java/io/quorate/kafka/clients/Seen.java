@@ -9,11 +9,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A record and its place, as the log has it or as a client reports it. Its key is its number. */
-record Seen(int partition, long offset, int number, String value) {
+public record Seen(int partition, long offset, int number, String value) {
     /** The console consumer names the first two. */
     private static final Pattern LINE = Pattern.compile("(?:Partition:)?(\\d+) (?:Offset:)?(\\d+) (\\d+) (\\S+)");
 
-    static Seen of(ReceivedRecord record) {
+    public static Seen of(ReceivedRecord record) {
         int number = Integer.parseInt(new String(record.key().orElseThrow(), UTF_8));
         return new Seen(record.partition(), record.offset(), number, new String(record.value(), UTF_8));
     }

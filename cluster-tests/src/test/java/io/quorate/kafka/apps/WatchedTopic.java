@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.apps;
+
+import io.quorate.client.ReadConsistency;
+import io.quorate.client.Reader;
+import io.quorate.client.ReaderConfig;
+import io.quorate.client.ReceivedRecord;
+import io.quorate.client.TopicReader;
+import io.quorate.kafka.clients.Driver;
+import io.quorate.live.Await;
+import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestNode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+
+/** A topic that an application writes or reads. The test looks at it with Quorate's own client. */
+record WatchedTopic(TestCluster cluster, String name) {
+    /** Gives the application more to write. */
+    interface Feed {
+        void more() throws Exception;
+    }
+
+    List<ReceivedRecord> log() {
+        List<ReceivedRecord> records = new ArrayList<>();
+        try (TopicReader reader = cluster.client().reader(name, ReaderConfig.fromStart())) {
+            while (!reader.isFinished()) {
+                reader.poll(Driver.LIMIT).forEach(records::add);
+            }
+        }
+        return records;
+    }
+
+    /** Whether the group has committed the end of each partition. */
+    boolean isCommittedBy(String group) {
+        return cluster.client().groups().offsets(group, name).stream()
+                .allMatch(position ->
+                        position.commit().isPresent() && position.lag().equals(OptionalLong.of(0)));
+    }
+
+    TestNode coordinatorOf(String group) {
+        return cluster.node(cluster.client().groups().describe(group).summary().coordinatorId());
+    }
+
+    /** By partition. Another leader would soon hand over to this one, and a kill might then miss the records. */
+    List<TestNode> preferredLeaders() {
+        return cluster.client().admin().describeTopic(name).partitions().stream()
+                .map(partition -> cluster.node(partition.replicas().get(0)))
+                .toList();
+    }
+
+    /**
+     * Kills a preferred leader while it has committed records of the application that it has not acknowledged. Feeds the application before,
+     * during and after that.
+     *
+     * @param idle whether the application has done all its work; one that waits for the victim's answer would write no more
+     */
+    void killAmongRecords(TestNode victim, Driver application, Feed feed, Await.Condition idle) throws Exception {
+        int partition = preferredLeaders().indexOf(victim);
+        // This comes before the first records, because the application cannot connect to a muted node.
+        application.await("the victim leads", () -> cluster.leader(name, partition) == victim);
+        ReaderConfig atFollower = ReaderConfig.fromStart()
+                .withFollow(true)
+                .with(ReadConsistency.LOCAL)
+                .preferring(victim.id() % cluster.nodes().size() + 1);
+        try (Reader witness = cluster.client().reader(name, partition, atFollower)) {
+            feed.more();
+            application.await(
+                    "a follower has records", () -> !witness.poll(Duration.ZERO).isEmpty());
+            application.await("the application is idle", idle);
+            long end = cluster.client().admin().tail(name, partition).highWatermark();
+            victim.mute();
+            feed.more();
+            application.await("a record is committed without an answer", () -> witness.poll(Duration.ZERO).stream()
+                    .anyMatch(record -> record.offset() >= end));
+        }
+        victim.kill();
+        feed.more();
+    }
+}
