@@ -24,8 +24,8 @@ import java.util.regex.Pattern;
  * uses free ports, which replace the ports in the pages.
  */
 final class GuideCluster implements AutoCloseable {
-    private static final Pattern PORTS = Pattern.compile("(client|http)\\.listen: \"127\\.0\\.0\\.1:(\\d+)\"");
-    private static final Map<String, Integer> USUAL_PORTS = Map.of("client", 7400, "http", 7600);
+    private static final Pattern PORTS = Pattern.compile("(client|http|kafka)\\.listen: \"127\\.0\\.0\\.1:(\\d+)\"");
+    private static final Map<String, Integer> USUAL_PORTS = Map.of("client", 7400, "http", 7600, "kafka", 9092);
     private static final String END_JOBS = "trap 'kill $(jobs -pr) 2>/dev/null || true' EXIT\n";
     private static final int NODES = 3;
     /** As for the live tests: on a machine that is busy with other things everything takes longer. */
