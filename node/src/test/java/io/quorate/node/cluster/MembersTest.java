@@ -13,6 +13,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.message.PreVoteRequest;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -449,6 +450,51 @@ class MembersTest {
         cluster.node(4).start();
 
         cluster.await("node 4 to be admitted", () -> cluster.node(4).api().isReady());
+        cluster.await("four voters", () -> metadataVoters(cluster).equals(List.of(1, 2, 3, 4)));
+    }
+
+    @Test
+    @DisplayName("a node that is added again joins with its new disk, though a request of its old disk arrives late")
+    void lateRequestOfEarlierDisk() {
+        VirtualCluster cluster = VirtualCluster.started(3);
+        List<PeerMessage> requests = new ArrayList<>();
+        cluster.network().tap((from, message) -> {
+            if (from.value() == 4
+                    && message instanceof PeerMessage.Status status
+                    && status.admission().isEmpty()) {
+                requests.add(status);
+            }
+        });
+        cluster.join(4);
+        cluster.change(new ClusterChange.RemoveNode(4)).value();
+        cluster.await("node 4 to be gone", () -> standing(cluster, 4) == ClusterView.Standing.REMOVED);
+        cluster.node(4).kill();
+        cluster.node(4).loseDisk();
+
+        cluster.network().inject(cluster.node(4).id(), cluster.metadataLeader().id(), requests.get(0));
+        cluster.change(new ClusterChange.AddNode(4, "peer-4:75")).value();
+        cluster.run(1_500);
+        cluster.node(4).start();
+
+        cluster.await("four voters", () -> metadataVoters(cluster).equals(List.of(1, 2, 3, 4)));
+    }
+
+    @Test
+    @DisplayName("a node that was removed before it heard of its admission joins with the same disk when added again")
+    void removedBeforeItHears() {
+        VirtualCluster cluster = VirtualCluster.started(3);
+        cluster.network().drop((from, message) -> message instanceof PeerMessage.Standing);
+        cluster.change(new ClusterChange.AddNode(4, "peer-4:75")).value();
+        cluster.prepare(4).start();
+        cluster.run(3_000);
+        cluster.node(4).kill();
+        cluster.network().drop((from, message) -> false);
+        cluster.change(new ClusterChange.RemoveNode(4)).value();
+        cluster.await("node 4 to be gone", () -> standing(cluster, 4) == ClusterView.Standing.REMOVED);
+
+        cluster.change(new ClusterChange.AddNode(4, "peer-4:75")).value();
+        cluster.node(4).start();
+
         cluster.await("four voters", () -> metadataVoters(cluster).equals(List.of(1, 2, 3, 4)));
     }
 

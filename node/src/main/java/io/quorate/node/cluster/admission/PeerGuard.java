@@ -117,7 +117,20 @@ public final class PeerGuard {
     public Optional<Long> asking(NodeId node) {
         return Optional.ofNullable(asking.get(node))
                 .filter(asker -> asker.origin() == PeerMessage.Origin.ORIGINAL)
-                .map(Asker::incarnation);
+                .map(Asker::incarnation)
+                .filter(incarnation -> !hasBeenMember(node, incarnation));
+    }
+
+    /**
+     * Whether this node has recorded a start of the peer as a member with this disk. That disk keeps its admission and
+     * takes no other. So its request is a late message.
+     */
+    private boolean hasBeenMember(NodeId peer, long incarnation) {
+        return records.latest()
+                .node(peer)
+                .filter(known -> known.incarnation() == incarnation)
+                .flatMap(KnownPeers.Known::seen)
+                .isPresent();
     }
 
     /** Returns why the node is not admitted, according to its status; empty if it is admitted or has sent no status. */
@@ -163,22 +176,13 @@ public final class PeerGuard {
             return false;
         }
         asking.remove(peer);
-        Optional<Registrations.Registration> registered = registrations.of(peer);
-        boolean out = registered.isPresent()
-                && (registered.get().removed() || registered.get().incarnation() == 0)
-                && status.admission().getAsInt() <= registered.get().admission();
-        if (out) {
+        Storage storage = new Storage(status.admission().getAsInt(), status.incarnation());
+        Optional<Standing> removal = removalOf(peer, storage);
+        if (removal.isPresent()) {
             members.remove(peer);
-            send.accept(
-                    peer,
-                    new Standing(
-                            status.incarnation(),
-                            Verdict.REMOVED,
-                            registered.get().admission(),
-                            0));
+            send.accept(peer, removal.get());
             return false;
         }
-        Storage storage = new Storage(status.admission().getAsInt(), status.incarnation());
         members.put(peer, new Member(storage, status.lineage()));
         Optional<KnownPeers.Known> known = records.latest().node(peer).filter(found -> found.incarnation() != 0);
         Optional<KnownPeers.Known> certain = known.map(KnownPeers.Known::certain);
@@ -199,6 +203,15 @@ public final class PeerGuard {
             reject(peer, storage, certain.get());
         }
         return trusts(peer);
+    }
+
+    /** Returns the verdict on an admission that a removal has ended. Adding the node again does not renew it. */
+    private Optional<Standing> removalOf(NodeId peer, Storage storage) {
+        return registrations
+                .of(peer)
+                .filter(registered -> registered.removed() || registered.incarnation() == 0)
+                .filter(registered -> storage.admission() <= registered.admission())
+                .map(registered -> new Standing(storage.incarnation(), Verdict.REMOVED, registered.admission(), 0));
     }
 
     /**
@@ -412,7 +425,8 @@ public final class PeerGuard {
         Optional<KnownPeers.Known> known = records.latest().node(peer).filter(found -> found.incarnation() != 0);
         if (known.isPresent() && known.get().incarnation() == incarnation) {
             int admission = known.get().admission();
-            return new Standing(incarnation, admission == 0 ? Verdict.FIRST : Verdict.ADMITTED, admission, 0);
+            Verdict verdict = admission == 0 ? Verdict.FIRST : Verdict.ADMITTED;
+            return removalOf(peer, known.get().storage()).orElse(new Standing(incarnation, verdict, admission, 0));
         }
         if (known.isPresent()) {
             return new Standing(
