@@ -24,6 +24,10 @@ import io.quorate.client.security.Rule;
 import java.util.List;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -97,6 +101,29 @@ class FetchRightsTest {
             assertEquals(Errors.TOPIC_AUTHORIZATION_FAILED, error(only(polling.receive(FetchResponseData.class))));
             assertEquals(Errors.TOPIC_AUTHORIZATION_FAILED, error(only(call(pausing, fetch("orders", at(0, 1))))));
             assertTrue(System.nanoTime() - revokedNanos < 5e9);
+        }
+    }
+
+    @Test
+    @DisplayName("over its quota of requests waits, and gets no error")
+    void manyRequests() {
+        allow("busy", Operation.READ);
+        kafka.security.setQuota("busy", Quota.EMPTY.withRequestsPerSecond(20));
+        ListOffsetsRequestData request = new ListOffsetsRequestData().setReplicaId(-1);
+        for (int i = 0; i < 30; i++) {
+            request.topics()
+                    .add(new ListOffsetsTopic()
+                            .setName("hidden-" + i)
+                            .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(-1))));
+        }
+        request.topics().get(29).setName("orders");
+        try (RawClient client = kafka.connectAs("busy")) {
+            ListOffsetsResponseData response = client.call(request, 11, ListOffsetsResponseData.class);
+
+            assertEquals(RECORDS, response.topics().get(29).partitions().get(0).offset());
+            for (int i = 0; i < 5; i++) {
+                assertEquals(Errors.NONE, error(only(call(client, fetch("orders", at(0, 0))))));
+            }
         }
     }
 

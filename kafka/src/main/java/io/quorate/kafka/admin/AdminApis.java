@@ -26,7 +26,7 @@ public final class AdminApis {
         apis.add(ListConfigResourcesRequestData.class, 0, 1, reads::list);
         apis.add(AlterConfigsRequestData.class, 0, 2, changes::replace);
         apis.add(IncrementalAlterConfigsRequestData.class, 0, 1, changes::edit);
-        apis.add(DeleteRecordsRequestData.class, 0, 2, new RecordDeletion(host)::serve);
+        apis.add(DeleteRecordsRequestData.class, 0, 2, RecordDeletion::serve);
         apis.add(DescribeLogDirsRequestData.class, 1, 5, new LogDirs(host)::describe);
         apis.add(DescribeQuorumRequestData.class, 0, 2, new RegistryQuorum(host)::describe);
         apis.add(ElectLeadersRequestData.class, 0, 2, request -> new LeaderElections(host, request).start());

@@ -4,6 +4,7 @@ package io.quorate.kafka.admin;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -117,7 +118,7 @@ record ConfigChanges(Protocol.Host host) {
                     return steps;
                 }),
                 planned -> planned.ifOkOrElse(
-                        steps -> Steps.run(host.loop(), request, steps, () -> request.answer(response)), refusal -> {
+                        steps -> Steps.inTurn(request, steps, () -> request.answer(response)), refusal -> {
                             parts.forEach(part -> part.refuse(refusal));
                             request.answer(response);
                         }));

@@ -4,6 +4,7 @@ package io.quorate.kafka.admin;
 import io.quorate.kafka.admin.ConfigValue.Layer;
 import io.quorate.kafka.wire.ErrorCodes;
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -40,21 +42,19 @@ record ConfigReads(Protocol.Host host) {
                         new ConfigResource(resource.resourceType(), resource.resourceName()),
                         Objects.requireNonNullElse(resource.configurationKeys(), List.of())));
         Description description = new Description(request.body());
-        Lookups.read(
+        Lookups.<Function<ConfigResource, Result<List<ConfigValue>>>>read(
                 request,
                 Actions.DESCRIBE_SETTINGS,
-                (grant, current) -> {
-                    asked.forEach(
-                            (resource, keys) -> description.add(resource, keys, configsOf(grant, resource, current)));
-                    return new Result.Ok<>(description);
-                },
-                result -> {
-                    if (result instanceof Result.Refused<Description> refused) {
-                        asked.forEach((resource, keys) ->
-                                description.add(resource, keys, new Result.Refused<>(refused.refusal())));
-                    }
-                    request.answer(description.response);
-                });
+                (grant, current) -> new Result.Ok<>(resource -> configsOf(grant, resource, current)),
+                entered -> Steps.inTurn(
+                        request,
+                        asked.entrySet(),
+                        (named, next) -> {
+                            ConfigResource resource = named.getKey();
+                            description.add(resource, named.getValue(), entered.flatMap(find -> find.apply(resource)));
+                            next.run();
+                        },
+                        () -> request.answer(description.response)));
     }
 
     private Result<List<ConfigValue>> configsOf(Grant grant, ConfigResource resource, boolean current) {

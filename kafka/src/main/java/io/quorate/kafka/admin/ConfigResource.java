@@ -7,12 +7,18 @@ import io.quorate.node.api.Refusal.Reason;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Something that has configurations in Kafka. Here those are topics, nodes, and the cluster as the default of nodes. */
-record ConfigResource(byte type, String name) {
+record ConfigResource(byte type, String name) implements Comparable<ConfigResource> {
     static final byte TOPIC = 2;
     static final byte BROKER = 4;
 
     static final Refusal OTHER_TYPE =
             Refusal.of(Reason.INVALID_ARGUMENT, "only topics and brokers have configurations in Quorate");
+
+    /** Keeps a hash map fast if a client chooses many resources with one hash code. */
+    @Override
+    public int compareTo(ConfigResource other) {
+        return type == other.type ? name.compareTo(other.name) : Byte.compare(type, other.type);
+    }
 
     boolean isCluster() {
         return type == BROKER && name.isEmpty();

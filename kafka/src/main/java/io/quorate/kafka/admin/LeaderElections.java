@@ -3,6 +3,7 @@ package io.quorate.kafka.admin;
 
 import io.quorate.kafka.wire.ErrorCodes;
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.Refusal;
@@ -62,8 +63,7 @@ final class LeaderElections {
                 Actions.PLAN_ELECTIONS,
                 this::plan,
                 planned -> planned.ifOkOrElse(
-                        all -> Steps.run(
-                                host.loop(),
+                        all -> Steps.inTurn(
                                 request,
                                 all,
                                 () -> awaitLeaders(host.loop().clock().nanoTime() + waitNanos())),

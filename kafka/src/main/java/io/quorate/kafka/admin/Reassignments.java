@@ -3,6 +3,7 @@ package io.quorate.kafka.admin;
 
 import io.quorate.kafka.wire.ErrorCodes;
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.TopicView;
@@ -47,7 +48,7 @@ record Reassignments(Protocol.Host host) {
                 Actions.PLAN_MOVES,
                 grant -> new Result.Ok<>(plan(request, grant, response)),
                 planned -> planned.ifOkOrElse(
-                        steps -> Steps.run(host.loop(), request, steps, () -> request.answer(response)),
+                        steps -> Steps.inTurn(request, steps, () -> request.answer(response)),
                         refusal -> request.answer(response.setErrorCode(
                                         ErrorCodes.ofCluster(refusal).code())
                                 .setErrorMessage(refusal.message()))));

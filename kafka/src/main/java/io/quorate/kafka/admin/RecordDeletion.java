@@ -3,6 +3,7 @@ package io.quorate.kafka.admin;
 
 import io.quorate.kafka.wire.ErrorCodes;
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.Refusal;
@@ -11,7 +12,6 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.door.access.Actions;
 import io.quorate.node.door.access.Grant;
-import io.quorate.node.protocol.port.Protocol;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -21,11 +21,13 @@ import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPa
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTopicResult;
 
 /** Serves DeleteRecords as trims. Clients send it to each partition's leader. Event loop only. */
-record RecordDeletion(Protocol.Host host) {
+final class RecordDeletion {
     /** Stands for the end of the log. */
     private static final long HIGH_WATERMARK = -1;
 
-    void serve(Request<DeleteRecordsRequestData> request) {
+    private RecordDeletion() {}
+
+    static void serve(Request<DeleteRecordsRequestData> request) {
         DeleteRecordsResponseData response = new DeleteRecordsResponseData();
         List<Steps.Step> steps = new ArrayList<>();
         for (DeleteRecordsRequestData.DeleteRecordsTopic topic : request.body().topics()) {
@@ -62,7 +64,7 @@ record RecordDeletion(Protocol.Host host) {
                         }));
             }
         }
-        Steps.run(host.loop(), request, steps, () -> request.answer(response));
+        Steps.inTurn(request, steps, () -> request.answer(response));
     }
 
     private static void trim(Grant grant, TopicPartition named, long offset, Consumer<Result<Marks>> answer) {

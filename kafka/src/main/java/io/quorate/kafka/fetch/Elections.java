@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.fetch;
 
+import io.quorate.kafka.wire.Poller;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.Topology;
 import io.quorate.node.seam.EventLoop;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -17,19 +16,18 @@ import java.util.function.Supplier;
  * refused earlier backs off for longer than the election takes. Event loop only.
  */
 final class Elections {
-    static final long MAX_HOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MAX_HOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    private record Held(TopicPartition partition, long sinceNanos, Runnable retry) {}
-
     private final EventLoop loop;
     private final Supplier<Optional<Topology>> topology;
-    private List<Held> held = new ArrayList<>();
+    private final Poller poller;
 
     Elections(EventLoop loop, Supplier<Optional<Topology>> topology) {
         this.loop = loop;
         this.topology = topology;
+        this.poller = new Poller(loop, POLL_NANOS);
     }
 
     /**
@@ -39,31 +37,12 @@ final class Elections {
      * @return false if the client must get this refusal now
      */
     boolean hold(Refusal refusal, TopicPartition partition, long sinceNanos, Runnable retry) {
-        if (refusal.reason() != Reason.NO_LEADER || isOverdue(sinceNanos)) {
+        long untilNanos = sinceNanos + MAX_HOLD_NANOS;
+        if (refusal.reason() != Reason.NO_LEADER || loop.clock().nanoTime() - untilNanos >= 0) {
             return false;
         }
-        if (held.isEmpty()) {
-            loop.schedule(POLL_NANOS, this::poll);
-        }
-        held.add(new Held(partition, sinceNanos, retry));
+        poller.hold(() -> hasLeader(partition), untilNanos, retry);
         return true;
-    }
-
-    private void poll() {
-        List<Held> polled = held;
-        List<Held> due = new ArrayList<>();
-        held = new ArrayList<>();
-        for (Held request : polled) {
-            (isOverdue(request.sinceNanos()) || hasLeader(request.partition()) ? due : held).add(request);
-        }
-        if (!held.isEmpty()) {
-            loop.schedule(POLL_NANOS, this::poll);
-        }
-        due.forEach(request -> request.retry().run());
-    }
-
-    private boolean isOverdue(long sinceNanos) {
-        return loop.clock().nanoTime() - sinceNanos >= MAX_HOLD_NANOS;
     }
 
     private boolean hasLeader(TopicPartition partition) {

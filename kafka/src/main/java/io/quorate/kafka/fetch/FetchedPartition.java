@@ -15,6 +15,7 @@ import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.raft.log.LogEntry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -35,8 +36,20 @@ final class FetchedPartition {
     /** How long an unknown topic id waits for the registry. */
     private static final long NEW_TOPIC_MILLIS = 800;
 
-    /** A request names a topic by its name or, from version 13, by its id. The other one is empty. */
-    record Key(String topic, Uuid topicId, int partition) {
+    /**
+     * A request names a topic by its name or, from version 13, by its id. The other one is empty. Keys have an
+     * order, because a client can choose many with one hash code.
+     */
+    record Key(String topic, Uuid topicId, int partition) implements Comparable<Key> {
+        private static final Comparator<Key> ORDER = Comparator.comparingInt(Key::partition)
+                .thenComparing(Key::topic)
+                .thenComparing(Key::topicId);
+
+        @Override
+        public int compareTo(Key other) {
+            return ORDER.compare(this, other);
+        }
+
         boolean hasId() {
             return !topicId.equals(Uuid.ZERO_UUID);
         }

@@ -82,7 +82,7 @@ final class Fetcher {
     }
 
     void serve(Request<FetchRequestData> fetch) {
-        fetch.<Boolean>enter(Actions.FETCH, (grant, done) -> done.accept(new Result.Ok<>(true)), entered -> {
+        fetch.<Boolean>enterWithinQuota(Actions.FETCH, (grant, done) -> done.accept(new Result.Ok<>(true)), entered -> {
             if (!connection.isClosed()) {
                 begin(fetch, entered);
             }

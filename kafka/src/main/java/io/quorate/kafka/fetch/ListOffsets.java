@@ -3,6 +3,7 @@ package io.quorate.kafka.fetch;
 
 import io.quorate.kafka.topics.Brokers;
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.RecordSearch;
@@ -50,76 +51,86 @@ final class ListOffsets {
     }
 
     void serve(Request<ListOffsetsRequestData> request) {
-        List<ListOffsetsTopic> topics = request.body().topics();
-        Map<TopicPartition, Long> mentions = topics.stream()
-                .flatMap(topic -> topic.partitions().stream().map(asked -> partitionOf(topic, asked)))
-                .collect(Collectors.groupingBy(Function.identity(), LinkedHashMap::new, Collectors.counting()));
-        ListOffsetsResponseData response = new ListOffsetsResponseData();
-        Runnable topicDone = afterAll(topics.size(), () -> request.answer(response));
-        for (ListOffsetsTopic topic : topics) {
-            ListOffsetsTopicResponse answers = new ListOffsetsTopicResponse().setName(topic.name());
-            response.topics().add(answers);
-            List<Lookup> lookups = topic.partitions().stream()
-                    .map(asked -> new Lookup(request, partitionOf(topic, asked), asked))
-                    .toList();
-            lookups.forEach(lookup -> answers.partitions().add(lookup.answer));
-            request.<Boolean>enter(
-                    Actions.findOffset(topic.name()),
-                    (grant, done) -> {
-                        Runnable lookupDone = afterAll(lookups.size(), () -> done.accept(new Result.Ok<>(true)));
-                        lookups.forEach(lookup ->
-                                lookup.start(grant, mentions.getOrDefault(lookup.partition, 0L) > 1, lookupDone));
-                    },
-                    result -> {
-                        if (result instanceof Result.Refused<Boolean> refused) {
-                            short error = ReadErrors.of(refused.refusal()).code();
-                            answers.partitions().forEach(answer -> answer.setErrorCode(error));
-                        }
-                        topicDone.run();
-                    });
-        }
+        Steps.fewAtOnce(
+                request.body().topics(),
+                new Answer(request)::serve,
+                topics -> request.answer(new ListOffsetsResponseData().setTopics(topics)));
     }
 
     private static TopicPartition partitionOf(ListOffsetsTopic topic, ListOffsetsPartition asked) {
         return new TopicPartition(topic.name(), asked.partitionIndex());
     }
 
-    /** Returns a step that runs {@code then} when it has run {@code count} times. */
-    private static Runnable afterAll(int count, Runnable then) {
-        if (count == 0) {
-            then.run();
+    /** What the questions of one request share. */
+    private final class Answer {
+        private final Request<ListOffsetsRequestData> request;
+        private final Map<TopicPartition, Long> mentions;
+
+        /** When a partition first had no leader. The request waits for elections only once. */
+        private OptionalLong heldSinceNanos = OptionalLong.empty();
+
+        Answer(Request<ListOffsetsRequestData> request) {
+            this.request = request;
+            this.mentions = request.body().topics().stream()
+                    .flatMap(topic -> topic.partitions().stream().map(asked -> partitionOf(topic, asked)))
+                    .collect(Collectors.groupingBy(Function.identity(), LinkedHashMap::new, Collectors.counting()));
         }
-        int[] left = {count};
-        return () -> {
-            if (--left[0] == 0) {
-                then.run();
+
+        void serve(ListOffsetsTopic topic, Consumer<ListOffsetsTopicResponse> then) {
+            List<Lookup> lookups = topic.partitions().stream()
+                    .map(asked -> new Lookup(this, partitionOf(topic, asked), asked))
+                    .toList();
+            ListOffsetsTopicResponse answers = new ListOffsetsTopicResponse().setName(topic.name());
+            lookups.forEach(lookup -> answers.partitions().add(lookup.answer));
+            request.<Boolean>enterWithinQuota(
+                    Actions.findOffset(topic.name()),
+                    (grant, done) -> Steps.<Lookup, Boolean>allAtOnce(
+                            lookups,
+                            (lookup, found) -> lookup.start(grant, () -> found.accept(true)),
+                            all -> done.accept(new Result.Ok<>(true))),
+                    result -> {
+                        if (result instanceof Result.Refused<Boolean> refused) {
+                            short error = ReadErrors.of(refused.refusal()).code();
+                            answers.partitions().forEach(answer -> answer.setErrorCode(error));
+                        }
+                        then.accept(answers);
+                    });
+        }
+
+        /** Returns false if the client must get this refusal now. */
+        boolean hold(Refusal refusal, TopicPartition partition, Runnable retry) {
+            long sinceNanos = heldSinceNanos.orElse(context.nanoTime());
+            boolean held = context.elections().hold(refusal, partition, sinceNanos, () -> request.connection()
+                    .guard(retry));
+            if (held) {
+                heldSinceNanos = OptionalLong.of(sinceNanos);
             }
-        };
+            return held;
+        }
     }
 
     /** The question about one partition. */
     private final class Lookup {
-        private final Request<?> request;
+        private final Answer whole;
         private final TopicPartition partition;
         private final ListOffsetsPartition asked;
         private final ListOffsetsPartitionResponse answer;
-        private OptionalLong heldSinceNanos = OptionalLong.empty();
         private Runnable done = () -> {};
 
-        Lookup(Request<?> request, TopicPartition partition, ListOffsetsPartition asked) {
-            this.request = request;
+        Lookup(Answer whole, TopicPartition partition, ListOffsetsPartition asked) {
+            this.whole = whole;
             this.partition = partition;
             this.asked = asked;
             this.answer = new ListOffsetsPartitionResponse().setPartitionIndex(partition.partition());
         }
 
-        void start(Grant grant, boolean isDuplicate, Runnable onDone) {
+        void start(Grant grant, Runnable onDone) {
             done = onDone;
             long time = asked.timestamp();
-            if (isDuplicate) {
+            if (whole.mentions.getOrDefault(partition, 0L) > 1) {
                 fail(Errors.INVALID_REQUEST);
             } else if (time < EARLIEST_PENDING_UPLOAD
-                    || (time < 0 && request.version() < FIRST_VERSIONS.get((int) (LATEST - time)))) {
+                    || (time < 0 && whole.request.version() < FIRST_VERSIONS.get((int) (LATEST - time)))) {
                 fail(Errors.UNSUPPORTED_VERSION);
             } else {
                 ask(grant);
@@ -170,17 +181,14 @@ final class ListOffsets {
         }
 
         private void refuse(Grant grant, Refusal refusal) {
-            long sinceNanos = heldSinceNanos.orElse(context.nanoTime());
-            heldSinceNanos = OptionalLong.of(sinceNanos);
-            if (!context.elections().hold(refusal, partition, sinceNanos, () -> request.connection()
-                    .guard(() -> ask(grant)))) {
+            if (!whole.hold(refusal, partition, () -> ask(grant))) {
                 fail(ReadErrors.of(refusal));
             }
         }
 
         private void succeed(long offset, long timestampMillis, long generation) {
             answer.setOffset(offset).setTimestamp(timestampMillis);
-            if (request.version() >= FIRST_VERSION_WITH_EPOCH) {
+            if (whole.request.version() >= FIRST_VERSION_WITH_EPOCH) {
                 answer.setLeaderEpoch(Brokers.epochOf(generation));
             }
             done.run();

@@ -2,6 +2,7 @@
 package io.quorate.kafka.groups;
 
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.security.Resource;
@@ -36,7 +37,7 @@ final class AllowedTopics {
                 return;
             }
             Set<String> allowed = new LinkedHashSet<>(topics);
-            InTurns.<String, Boolean>run(
+            Steps.<String, Boolean>fewAtOnce(
                     List.copyOf(topics),
                     (topic, done) -> request.<Boolean>enter(
                             action.apply(Stream.of(topic)),

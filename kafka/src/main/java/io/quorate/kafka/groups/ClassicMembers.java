@@ -4,6 +4,7 @@ package io.quorate.kafka.groups;
 import static java.util.Objects.requireNonNullElse;
 
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.ClassicGroupApi;
 import io.quorate.node.api.ClassicGroupApi.Sender;
 import io.quorate.node.api.ClassicGroupApi.Synced;
@@ -105,7 +106,7 @@ final class ClassicMembers {
         ClassicMembers.<List<MemberResponse>>enter(
                 request,
                 Actions.leave(body.groupId()),
-                (groups, answer) -> InTurns.<MemberIdentity, MemberResponse>run(
+                (groups, answer) -> Steps.<MemberIdentity, MemberResponse>fewAtOnce(
                         members,
                         (member, done) -> groups.leave(
                                 sender(body.groupId(), member.memberId(), member.groupInstanceId()),

@@ -2,6 +2,7 @@
 package io.quorate.kafka.groups;
 
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.ClassicGroupApi;
 import io.quorate.node.api.ClassicGroupApi.Listing;
 import io.quorate.node.api.ClassicGroupApi.Stage;
@@ -104,7 +105,7 @@ final class GroupAdministration {
             Consumer<List<T>> then) {
         List<String> groups = named.stream().distinct().toList();
         if (groups.size() <= MAX_GROUPS) {
-            InTurns.run(groups, step, then);
+            Steps.fewAtOnce(groups, step, then);
         } else {
             Refusal tooMany =
                     Refusal.of(Reason.INVALID_ARGUMENT, "name up to " + MAX_GROUPS + " groups, not " + groups.size());

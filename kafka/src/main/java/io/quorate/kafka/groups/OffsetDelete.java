@@ -2,6 +2,7 @@
 package io.quorate.kafka.groups;
 
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -29,7 +30,7 @@ record OffsetDelete(Door door) {
 
     void serve(Request<OffsetDeleteRequestData> request) {
         List<OffsetDeleteRequestTopic> topics = List.copyOf(request.body().topics());
-        InTurns.<OffsetDeleteRequestTopic, Errors>run(
+        Steps.<OffsetDeleteRequestTopic, Errors>fewAtOnce(
                 topics,
                 (topic, done) -> delete(request, topic, done),
                 errors -> request.answer(errors.stream()

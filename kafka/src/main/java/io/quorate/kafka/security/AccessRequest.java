@@ -13,11 +13,9 @@ import io.quorate.node.door.access.Grant;
 import io.quorate.node.protocol.port.Protocol;
 import io.quorate.v1.CreateUserRequest;
 import io.quorate.v1.SecurityServiceGrpc;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -35,10 +33,10 @@ final class AccessRequest {
     private static final Failure BEHIND = new Failure(
             Errors.REQUEST_TIMED_OUT, "nothing was changed: this node cannot reach the metadata leader; try again");
 
+    final Request<?> request;
     final Grant grant;
 
     private final Protocol.Host host;
-    private final Request<?> request;
     private final long deadlineNanos;
 
     private AccessRequest(Protocol.Host host, Request<?> request, Grant grant) {
@@ -88,17 +86,6 @@ final class AccessRequest {
 
     AccessState state() {
         return grant.security().state();
-    }
-
-    /** Runs the step for one item after the other, each in a task of its own. It stops if the client has gone. */
-    <T> void inTurn(Iterator<T> items, BiConsumer<T, Runnable> step, Runnable then) {
-        host.loop().execute(() -> request.connection().guard(() -> {
-            if (!items.hasNext() || request.connection().isClosed()) {
-                then.run();
-            } else {
-                step.accept(items.next(), () -> inTurn(items, step, then));
-            }
-        }));
     }
 
     /** @param then gets the failure, if there is one */

@@ -4,6 +4,7 @@ package io.quorate.kafka.security;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.security.AccessLimits;
 import io.quorate.node.cluster.security.AccessMessages;
@@ -159,8 +160,9 @@ record Acls(Protocol.Host host) {
     }
 
     private static void add(AccessRequest access, List<Wanted> wanted, Runnable then) {
-        access.inTurn(
-                Chunk.of(wanted).iterator(),
+        Steps.inTurn(
+                access.request,
+                Chunk.of(wanted),
                 (chunk, next) -> access.changeFor(
                         chunk.principal(),
                         SecurityServiceGrpc.getAddAclsMethod(),
@@ -179,8 +181,9 @@ record Acls(Protocol.Host host) {
                     Map<Binding, Rule> left = new LinkedHashMap<>();
                     access.grant.rulesOf("").forEach(rule -> left.put(Binding.of(rule), rule));
                     List<Wanted> wanted = new ArrayList<>();
-                    access.inTurn(
-                            request.body().filters().iterator(),
+                    Steps.inTurn(
+                            access.request,
+                            request.body().filters(),
                             (filter, next) -> {
                                 response.filterResults().add(select(filterOf(filter), left, wanted));
                                 next.run();
@@ -228,8 +231,9 @@ record Acls(Protocol.Host host) {
     }
 
     private static void remove(AccessRequest access, List<Wanted> wanted, Runnable then) {
-        access.inTurn(
-                Chunk.of(wanted).iterator(),
+        Steps.inTurn(
+                access.request,
+                Chunk.of(wanted),
                 (chunk, next) -> access.change(
                         SecurityServiceGrpc.getRemoveAclsMethod(),
                         RemoveAclsRequest.newBuilder().addAllAcls(chunk.acls()).build(),

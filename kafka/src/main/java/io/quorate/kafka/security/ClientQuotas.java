@@ -2,6 +2,7 @@
 package io.quorate.kafka.security;
 
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.cluster.security.Quota;
 import io.quorate.node.cluster.security.User;
 import io.quorate.node.door.access.Actions;
@@ -111,8 +112,9 @@ record ClientQuotas(Protocol.Host host) {
                 host,
                 request,
                 Actions.LIST_QUOTAS.named("AlterClientQuotas"),
-                access -> access.inTurn(
-                        entries.iterator(),
+                access -> Steps.inTurn(
+                        access.request,
+                        entries,
                         (entry, next) -> alter(access, entry, request.body().validateOnly(), outcome -> {
                             response.entries().add(resultOf(entry, outcome));
                             next.run();

@@ -3,6 +3,7 @@ package io.quorate.kafka.security;
 
 import com.google.protobuf.ByteString;
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.User;
 import io.quorate.node.door.access.Actions;
@@ -77,8 +78,9 @@ record ScramCredentials(Protocol.Host host) {
                 host,
                 request,
                 Actions.LIST_USERS.named("AlterUserScramCredentials"),
-                access -> access.inTurn(
-                        byUser.entrySet().iterator(),
+                access -> Steps.inTurn(
+                        access.request,
+                        byUser.entrySet(),
                         (user, next) -> alter(access, user.getValue(), outcome -> {
                             response.results().add(resultOf(user.getKey(), outcome));
                             next.run();
@@ -133,8 +135,9 @@ record ScramCredentials(Protocol.Host host) {
             then.accept(flaw);
             return;
         }
-        access.inTurn(
-                changes.iterator(),
+        Steps.inTurn(
+                access.request,
+                changes,
                 (change, next) -> access.changeFor(
                         change.getUser(),
                         SecurityServiceGrpc.getSetScramRecordMethod(),

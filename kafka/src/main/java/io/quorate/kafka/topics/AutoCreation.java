@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.topics;
 
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.protocol.port.Protocol;
 import io.quorate.v1.TopicServiceGrpc;
@@ -31,7 +32,8 @@ final class AutoCreation {
     /** @param onRefused gets each topic that a further request would not create either */
     void create(Lookup lookup, List<String> topics, BiConsumer<String, Errors> onRefused, Runnable then) {
         long deadlineNanos = now() + MAX_NANOS;
-        lookup.inTurn(
+        Steps.inTurn(
+                lookup.request(),
                 topics,
                 (topic, next) -> {
                     long leftMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - now());

@@ -4,13 +4,13 @@ package io.quorate.kafka.topics;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.door.access.Actions;
 import io.quorate.node.protocol.port.Protocol;
 import io.quorate.node.protocol.rpc.access.AccessGuard;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -56,11 +56,12 @@ final class Changes {
         }
     }
 
+    /** Serves one topic after the other, so each new one is placed with regard to those before it. */
     <T> void forEach(Iterable<T> topics, Function<T, ?> key, BiConsumer<Item<T>, Runnable> step, Runnable then) {
         Map<Object, Item<T>> items = new LinkedHashMap<>();
         topics.forEach(topic ->
                 items.merge(key.apply(topic), new Item<>(topic, false), (first, next) -> new Item<>(topic, true)));
-        lookup.inTurn(List.copyOf(items.values()), step, then);
+        Steps.inTurn(lookup.request(), items.values(), step, then);
     }
 
     /** Whether this node has every change that was acknowledged before the request. */

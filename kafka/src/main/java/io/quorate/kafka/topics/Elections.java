@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.topics;
 
+import io.quorate.kafka.wire.Poller;
 import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.seam.EventLoop;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,15 +29,13 @@ final class Elections {
     /** A generation in which a request has found no leader, and the end of the wait for one. */
     private record Vacancy(long generation, long untilNanos) {}
 
-    /** @param groupIds the partitions for which the request still waits */
-    private record Held(LongPredicate hasLeader, ArrayDeque<Long> groupIds, long untilNanos, Runnable then) {}
-
     private final EventLoop loop;
     private final Map<Long, Vacancy> vacancies = new LinkedHashMap<>();
-    private List<Held> held = new ArrayList<>();
+    private final Poller poller;
 
     Elections(EventLoop loop) {
         this.loop = loop;
+        this.poller = new Poller(loop, LOOK_EVERY_NANOS);
     }
 
     /**
@@ -66,7 +64,7 @@ final class Elections {
         if (electing.isEmpty()) {
             return false;
         }
-        keep(new Held(hasLeader, electing, now + longestNanos, then));
+        poller.hold(() -> haveLeaders(electing, hasLeader), now + longestNanos, then);
         return true;
     }
 
@@ -88,27 +86,11 @@ final class Elections {
         return known;
     }
 
-    private void keep(Held request) {
-        if (held.isEmpty()) {
-            loop.schedule(LOOK_EVERY_NANOS, this::look);
+    /** Removes the partitions up to the first one without a leader, so a look costs little. */
+    private boolean haveLeaders(ArrayDeque<Long> groupIds, LongPredicate hasLeader) {
+        while (!groupIds.isEmpty() && hasLeader.test(groupIds.element())) {
+            vacancies.remove(groupIds.remove());
         }
-        held.add(request);
-    }
-
-    /** Looks only up to a request's first partition without a leader, so a look costs little. */
-    private void look() {
-        List<Held> all = held;
-        held = new ArrayList<>();
-        for (Held request : all) {
-            ArrayDeque<Long> groupIds = request.groupIds();
-            while (!groupIds.isEmpty() && request.hasLeader().test(groupIds.element())) {
-                vacancies.remove(groupIds.remove());
-            }
-            if (groupIds.isEmpty() || loop.clock().nanoTime() - request.untilNanos() >= 0) {
-                request.then().run();
-            } else {
-                keep(request);
-            }
-        }
+        return groupIds.isEmpty();
     }
 }

@@ -9,15 +9,12 @@ import io.quorate.node.door.Door;
 import io.quorate.node.door.access.Action;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.seam.EventLoop;
-import java.util.Iterator;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /** A request that has passed the door, with the registry in which it looks up its topics. Event loop only. */
-record Lookup(Request<?> request, Grant grant, Topology topology, EventLoop loop) {
+record Lookup(Request<?> request, Grant grant, Topology topology) {
     /** The wait for the registry if the answer would call a topic unknown. */
     private static final long UNKNOWN_TOPIC_MILLIS = 800;
 
@@ -42,7 +39,7 @@ record Lookup(Request<?> request, Grant grant, Topology topology, EventLoop loop
                     Optional<Topology> topology = request.connection().door().topology();
                     answer.accept(
                             topology.isPresent()
-                                    ? new Result.Ok<>(new Lookup(request, grant, topology.get(), loop))
+                                    ? new Result.Ok<>(new Lookup(request, grant, topology.get()))
                                     : new Result.Refused<>(Door.starting()));
                 },
                 result -> result.ifOkOrElse(then, refusal -> {
@@ -74,23 +71,6 @@ record Lookup(Request<?> request, Grant grant, Topology topology, EventLoop loop
             topology.whenCurrent(
                     lacksTopic ? UNKNOWN_TOPIC_MILLIS : KNOWN_TOPICS_MILLIS,
                     current -> guard(() -> then.accept(current)));
-        }
-    }
-
-    /**
-     * Runs a step for each item, one after the other. So each new topic is placed with regard to those before it.
-     *
-     * @param step runs its second argument when it is done
-     */
-    <T> void inTurn(List<T> items, BiConsumer<T, Runnable> step, Runnable then) {
-        inTurn(items.iterator(), step, then);
-    }
-
-    private <T> void inTurn(Iterator<T> items, BiConsumer<T, Runnable> step, Runnable then) {
-        if (items.hasNext()) {
-            step.accept(items.next(), () -> loop.execute(() -> guard(() -> inTurn(items, step, then))));
-        } else {
-            then.run();
         }
     }
 

@@ -262,7 +262,8 @@ public final class Connection {
             memory.finish(request.heapBytes());
             ResponseFrame response = request.responseFrame();
             if (response != null) {
-                outbox.send(response);
+                // A producer that misses its result sends the batches again, which may double their records.
+                outbox.send(response, request.api.type() == ApiMessageType.PRODUCE);
             }
         }
     }
@@ -309,6 +310,7 @@ public final class Connection {
     private boolean mayStart(Apis.Api<?> api) {
         if (api.overlaps()) {
             return channel.isWritable()
+                    && !outbox.isOverBudget()
                     && unanswered.size() < MAX_UNANSWERED
                     && (unanswered.isEmpty() || unanswered.element().api.overlaps());
         }

@@ -28,6 +28,7 @@ final class Outbox {
     private final Runnable flush = this::flush;
     private int unwritten;
     private boolean flushScheduled;
+    private boolean overBudget;
 
     /** @param disconnect ends the connection with a reason */
     Outbox(Channel channel, EventLoop loop, UnreadBudget budget, Runnable onEmpty, Consumer<String> disconnect) {
@@ -44,14 +45,25 @@ final class Outbox {
         return unwritten == 0;
     }
 
-    /** The responses of one turn of the loop leave together. */
-    void send(ResponseFrame response) {
+    /** Whether it has a response for which the budget had no room. The connection starts no request meanwhile. */
+    boolean isOverBudget() {
+        return overBudget;
+    }
 
+    /**
+     * The responses of one turn of the loop leave together.
+     *
+     * @param mustArrive whether it leaves even without room in the budget. Its request must bound its size.
+     */
+    void send(ResponseFrame response, boolean mustArrive) {
         long bytes = UnreadBudget.footprint(response.bytes());
         unread.cancelReservation();
         if (response.bytes() > RequestMemory.FREE_BYTES && !unread.admits(bytes)) {
-            disconnect.accept(unread.overloaded().message());
-            return;
+            if (!mustArrive) {
+                disconnect.accept(unread.overloaded().message());
+                return;
+            }
+            overBudget = true;
         }
         write(response.write(channel.alloc()), bytes);
     }
@@ -89,6 +101,7 @@ final class Outbox {
 
     private void onWritten() {
         if (--unwritten == 0) {
+            overBudget = false;
             unread.onAllRead();
             onEmpty.run();
         }

@@ -2,6 +2,8 @@
 package io.quorate.kafka.wire;
 
 import io.quorate.node.seam.EventLoop;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -11,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the heap of the requests that have begun to arrive and have no answer yet. At the limit, connections with large
- * frames wait and are not read. Meanwhile a connection that holds much and gets nowhere is closed. Event loop only.
+ * frames wait and are not read. Meanwhile the largest holders are closed if they get nowhere. Event loop only.
  */
 final class RequestMemory {
     /** A connection gets this much at any time, so that heartbeats and metadata never wait. */
@@ -83,15 +85,34 @@ final class RequestMemory {
     private void closeStalled() {
         long now = loop.clock().nanoTime();
         String why = usage() + "; the client has finished none for seconds, and should connect again";
-        Set<Account> all = new LinkedHashSet<>(holders);
-        all.addAll(waiting);
-        for (Account account : all) {
-            boolean waits = waiting.contains(account);
-            if ((waits || account.bytes > FREE_BYTES)
-                    && now - account.sinceNanos > (waits ? MAX_WAIT_NANOS : PATIENCE_NANOS)) {
+        long wantedBytes = 0;
+        for (Account account : List.copyOf(waiting)) {
+            if (now - account.sinceNanos > MAX_WAIT_NANOS) {
                 account.close.accept(why);
+            } else {
+                wantedBytes += account.wantedBytes;
             }
         }
+        // A crowd may want more than there is. It takes turns in one half, so that the small holders can stay.
+        long missingBytes = waiting.isEmpty() ? 0 : usedBytes + Math.min(wantedBytes, limitBytes / 2) - limitBytes;
+        for (Account holder : largestHolders(missingBytes)) {
+            // A holder that waits itself can go on when the account above the limit has ended.
+            Account inTheWay = holder.waits() ? first : holder;
+            if (inTheWay != null && inTheWay.bytes > FREE_BYTES && now - inTheWay.sinceNanos > PATIENCE_NANOS) {
+                inTheWay.close.accept(why);
+            }
+        }
+    }
+
+    /** The fewest accounts that hold these bytes. Those that still have time count too: they will finish or stall. */
+    private List<Account> largestHolders(long bytes) {
+        List<Account> sorted = new ArrayList<>(holders);
+        sorted.sort(Comparator.comparingLong(holder -> -holder.bytes));
+        int count = 0;
+        for (long left = bytes; left > 0 && count < sorted.size(); count++) {
+            left -= sorted.get(count).bytes;
+        }
+        return sorted.subList(0, count);
     }
 
     /** The memory of one connection. */
@@ -99,6 +120,9 @@ final class RequestMemory {
         private final Runnable retry;
         private final Consumer<String> close;
         private long bytes;
+
+        /** What the connection has last asked for. */
+        private long wantedBytes;
 
         /** When the connection last began to hold memory, finished a request, or began or ceased to wait. */
         private long sinceNanos;
@@ -110,6 +134,7 @@ final class RequestMemory {
 
         /** Takes the memory if there is room. Otherwise the connection waits for its {@code retry}. */
         boolean tryTake(long more) {
+            wantedBytes = more;
             boolean fits = bytes + more <= FREE_BYTES || usedBytes + more <= limitBytes;
             if (!fits && first == null) {
                 first = this;

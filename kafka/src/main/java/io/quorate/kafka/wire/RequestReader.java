@@ -3,7 +3,12 @@ package io.quorate.kafka.wire;
 
 import io.quorate.node.seam.Clock;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Message;
 
@@ -27,7 +32,14 @@ final class RequestReader extends ByteBufferAccessor {
     /** The time counts from the first look at the clock. So small requests are never timed. */
     private static final int FIELDS_PER_LOOK = 1_024;
 
+    /** Handlers and responses put the names of a request into hash tables too, and no clock watches those. */
+    static final int MAX_NAMES_PER_HASH = 32;
+
     private final Clock clock;
+
+    /** The distinct strings and ids by hash code. Only those after the first look count, so small requests pay nothing. */
+    private final Map<Integer, List<Object>> names = new HashMap<>();
+
     private long firstLookNanos;
     private int fields;
     private long copiedBytes;
@@ -98,6 +110,30 @@ final class RequestReader extends ByteBufferAccessor {
     public byte[] readArray(int length) {
         copiedBytes += length;
         return super.readArray(length);
+    }
+
+    @Override
+    public String readString(int length) {
+        return checkHash(super.readString(length));
+    }
+
+    @Override
+    public Uuid readUuid() {
+        return checkHash(super.readUuid());
+    }
+
+    private <T> T checkHash(T name) {
+        if (fields > FIELDS_PER_LOOK) {
+            List<Object> alike = names.computeIfAbsent(name.hashCode(), hash -> new ArrayList<>(1));
+            if (!alike.contains(name)) {
+                alike.add(name);
+            }
+            if (alike.size() > MAX_NAMES_PER_HASH) {
+                throw new BadFrameException("its request has more than " + MAX_NAMES_PER_HASH
+                        + " names or ids with the same hash code; send several smaller requests");
+            }
+        }
+        return name;
     }
 
     private void count() {

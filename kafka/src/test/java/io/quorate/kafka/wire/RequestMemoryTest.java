@@ -84,9 +84,25 @@ class RequestMemoryTest {
         Client late = new Client(MIB);
         loop.advance(Duration.ofSeconds(1));
 
-        assertTrue(stalled.stream().allMatch(client -> client.closed));
+        assertEquals(2, stalled.stream().filter(client -> client.closed).count());
         assertTrue(late.granted);
-        assertEquals(MIB, memory.usedBytes());
+        assertEquals(4 * MIB, memory.usedBytes());
+    }
+
+    @Test
+    @DisplayName("stays with long polls while larger holders, which came later, can make room")
+    void largestFirst() {
+        List<Client> polls = clients(10, 2 * RequestMemory.FREE_BYTES);
+        loop.advance(Duration.ofMinutes(1));
+
+        List<Client> large = clients(100, MIB);
+        loop.advance(Duration.ofSeconds(2));
+        assertFalse(large.stream().anyMatch(client -> client.closed));
+        loop.advance(Duration.ofSeconds(2));
+
+        assertTrue(large.get(0).closed);
+        assertTrue(large.get(4).granted);
+        assertFalse(polls.stream().anyMatch(client -> client.closed));
     }
 
     @Test

@@ -1,20 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.wire;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
+import io.quorate.kafka.ManualLoop;
 import io.quorate.node.seam.Clock;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -81,6 +89,38 @@ class RequestReaderTest {
                 .read(new ProduceRequestData(), (short) 3));
 
         assertTrue(refusal.getMessage().contains("250 ms"), refusal.getMessage());
+    }
+
+    /** Writes and reads a request for 2,000 topics. */
+    private static MetadataRequestData readTopics(IntFunction<MetadataRequestTopic> topic) {
+        short version = 12;
+        MetadataRequestData request = new MetadataRequestData()
+                .setTopics(IntStream.range(0, 2_000).mapToObj(topic).toList());
+        ObjectSerializationCache cache = new ObjectSerializationCache();
+        ByteBuffer frame = ByteBuffer.allocate(request.size(cache, version));
+        request.write(new ByteBufferAccessor(frame), cache, version);
+        return new RequestReader(frame.array(), new ManualLoop()).read(new MetadataRequestData(), version);
+    }
+
+    private static MetadataRequestTopic withSameHash(int number) {
+        String bits = Integer.toBinaryString(1 << 11 | number);
+        return new MetadataRequestTopic().setName(bits.replace("0", "Aa").replace("1", "BB"));
+    }
+
+    @Test
+    @DisplayName("refuses many names or ids with one hash code, but not a few that come again and again")
+    void sameHash() {
+        int limit = RequestReader.MAX_NAMES_PER_HASH;
+        assertEquals(
+                2_000,
+                readTopics(number -> withSameHash(number % limit)).topics().size());
+
+        for (IntFunction<MetadataRequestTopic> topic : List.<IntFunction<MetadataRequestTopic>>of(
+                number -> withSameHash(number % (limit + 1)),
+                number -> new MetadataRequestTopic().setTopicId(new Uuid(number, number)))) {
+            BadFrameException refusal = assertThrows(BadFrameException.class, () -> readTopics(topic));
+            assertTrue(refusal.getMessage().contains("same hash code"), refusal.getMessage());
+        }
     }
 
     @Test
