@@ -308,6 +308,23 @@ class ProduceTest {
     }
 
     @Test
+    @DisplayName("a producer whose topic was created again is unknown, and is taken only in a new epoch")
+    void producerOfRecreatedTopic() {
+        assertEquals(List.of(Errors.NONE), errorsOf(numbered(1, 0, 0, "old")));
+        cluster.client().admin().deleteTopic(topic);
+        cluster.createTopic(topic, 1);
+
+        assertEquals(
+                List.of(
+                        Errors.UNKNOWN_PRODUCER_ID,
+                        Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
+                        Errors.OUT_OF_ORDER_SEQUENCE_NUMBER),
+                errorsOf(numbered(1, 0, 1, "a"), numbered(1, 0, 2, "b"), numbered(1, 0, 0, "late")));
+        assertEquals(List.of(Errors.NONE, Errors.NONE), errorsOf(numbered(1, 1, 0, "a"), numbered(1, 1, 1, "b")));
+        assertEquals(List.of("a", "b"), stored(cluster, topic));
+    }
+
+    @Test
     @DisplayName("a retry whose offset is forgotten is called a duplicate")
     void oldDuplicate() {
         for (int sequence = 0; sequence <= ProducerTable.MAX_RANGES_PER_PRODUCER; sequence++) {

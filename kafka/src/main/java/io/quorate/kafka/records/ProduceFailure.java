@@ -26,11 +26,6 @@ record ProduceFailure(Errors error, String message, Topology.Leader leader) {
                     case INVALID_ARGUMENT, FORBIDDEN -> Errors.INVALID_TOPIC_EXCEPTION;
                     case TOPIC_RECREATED -> Errors.UNKNOWN_TOPIC_ID;
                     case FEATURE_NOT_ENABLED -> Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT;
-                    // Unless the partition has forgotten producers, an earlier batch of this one is missing.
-                    case UNKNOWN_PRODUCER ->
-                        Boolean.parseBoolean(details.get("may_be_forgotten"))
-                                ? Errors.UNKNOWN_PRODUCER_ID
-                                : Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
                     default -> ErrorCodes.ofTopic(refusal);
                 };
         String leaderId = details.get("leader_id");

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProduceLane implements AppendSession.Outlet {
     private static final long ELECTION_RETRY_MILLIS = 20;
+    private static final ProduceFailure EPOCH_ENDED = new ProduceFailure(
+            Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
+            "the partition does not know this producer; start a new epoch at sequence 0");
 
     private enum State {
         CLOSED,
@@ -71,6 +74,15 @@ final class ProduceLane implements AppendSession.Outlet {
     /** The latest failure, if the client will retry it. */
     private @Nullable ProduceRetry awaited;
 
+    /** The batch with the lowest sequence among those that have failed since the partition last took one. */
+    private @Nullable BatchHeader firstFailed;
+
+    /**
+     * The batch at which the client was told to start a new epoch. It numbers all its open batches anew then. So one
+     * that is still on its way in the old epoch must not be stored: it would be doubled if its answer were lost.
+     */
+    private @Nullable BatchHeader endOfEpoch;
+
     ProduceLane(ProduceConnection connection, TopicPartition partition) {
         this.connection = connection;
         this.partition = partition;
@@ -97,7 +109,7 @@ final class ProduceLane implements AppendSession.Outlet {
 
     /** Whether the lane has a session or a failure that the next batch needs. */
     boolean isWorthKeeping() {
-        return state == State.OPEN || awaited != null;
+        return state == State.OPEN || awaited != null || firstFailed != null;
     }
 
     void retry() {
@@ -112,7 +124,10 @@ final class ProduceLane implements AppendSession.Outlet {
             session().refuseIfDeposed();
         }
         while (!waiting.isEmpty()) {
-            if (state == State.CLOSED) {
+            if (state == State.CLOSED && isOfEndedEpoch(waiting.element())) {
+                fail(EPOCH_ENDED);
+                connection.onProgress(this);
+            } else if (state == State.CLOSED) {
                 state = State.OPENING;
                 session = connection.openSession(this);
             } else if (state == State.OPEN && session().wantsBatch()) {
@@ -121,6 +136,10 @@ final class ProduceLane implements AppendSession.Outlet {
                 return;
             }
         }
+    }
+
+    private boolean isOfEndedEpoch(ProduceBatch batch) {
+        return endOfEpoch != null && ProduceRetry.shareEpoch(batch.header(), endOfEpoch);
     }
 
     private void offer() {
@@ -153,7 +172,7 @@ final class ProduceLane implements AppendSession.Outlet {
         ProduceBatch batch = waiting.remove();
         proposed.add(batch);
         state = State.OPEN;
-        awaited = null;
+        forgetFailures();
         if (tellsAppendTime()) {
             batch.result().setLogAppendTimeMs(appendTimeMillis);
         }
@@ -175,7 +194,7 @@ final class ProduceLane implements AppendSession.Outlet {
     public void onCommitted(AppendSession.Committed committed) {
         if (committed.duplicate()) {
             state = State.OPEN;
-            awaited = null;
+            forgetFailures();
         }
         ProduceBatch batch = committed.duplicate() ? waiting.remove() : proposed.remove();
         batch.succeed(committed.baseOffset(), session().lowWatermark());
@@ -248,7 +267,7 @@ final class ProduceLane implements AppendSession.Outlet {
                         marks -> {
                             if (marks.generation() == generation) {
                                 batch.result().setLogStartOffset(marks.lowWatermark());
-                                fail(ProduceFailure.of(gap));
+                                failAtGap(batch.header(), gap);
                             }
                         },
                         this::refuseFirst);
@@ -257,12 +276,41 @@ final class ProduceLane implements AppendSession.Outlet {
         });
     }
 
+    /**
+     * A producer that the partition has never seen is missing a batch that has failed here, or its topic was created
+     * again. In the second case it needs a new epoch. librdkafka starts one only for UNKNOWN_PRODUCER_ID.
+     */
+    private void failAtGap(BatchHeader header, Refusal gap) {
+        if (gap.reason() != Reason.UNKNOWN_PRODUCER
+                || Boolean.parseBoolean(gap.metadata().get("may_be_forgotten"))) {
+            fail(ProduceFailure.of(gap));
+        } else if (firstFailed != null && ProduceRetry.follows(header, firstFailed)) {
+            fail(new ProduceFailure(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, gap.message()));
+        } else {
+            endOfEpoch = header;
+            fail(ProduceFailure.of(gap));
+        }
+    }
+
+    private void noteFailed(BatchHeader header) {
+        if (firstFailed == null || !ProduceRetry.follows(header, firstFailed)) {
+            firstFailed = header;
+        }
+    }
+
+    private void forgetFailures() {
+        awaited = null;
+        firstFailed = null;
+        endOfEpoch = null;
+    }
+
     /** Fails the first waiting batch. If the client will send it again, the batches behind it must follow it. */
     private void fail(ProduceFailure failure) {
         if (failure.isRetried()) {
             failAll(failure);
         } else {
             awaited = null;
+            noteFailed(waiting.element().header());
             waiting.remove().fail(failure);
         }
     }
@@ -270,6 +318,7 @@ final class ProduceLane implements AppendSession.Outlet {
     private void failAll(ProduceFailure failure) {
         proposed.addAll(waiting);
         waiting.clear();
+        noteFailed(proposed.element().header());
         awaited = new ProduceRetry(failure, proposed.getLast().header(), connection.nanoTime());
         while (!proposed.isEmpty()) {
             proposed.remove().fail(failure);

@@ -27,10 +27,15 @@ record ProduceRetry(ProduceFailure failure, BatchHeader failed, long failedNanos
 
     /** Whether the failure is the reason for a gap before this batch. */
     boolean explainsGapBefore(BatchHeader later) {
-        long ahead = BatchHeader.wrapSequence(later.baseSequence() - failed.baseSequence());
-        return later.producerId() == failed.producerId()
-                && later.producerEpoch() == failed.producerEpoch()
-                && ahead > 0
-                && ahead <= Integer.MAX_VALUE / 2;
+        return follows(later, failed);
+    }
+
+    static boolean follows(BatchHeader later, BatchHeader earlier) {
+        long ahead = BatchHeader.wrapSequence(later.baseSequence() - earlier.baseSequence());
+        return shareEpoch(later, earlier) && ahead > 0 && ahead <= Integer.MAX_VALUE / 2;
+    }
+
+    static boolean shareEpoch(BatchHeader one, BatchHeader other) {
+        return one.producerId() == other.producerId() && one.producerEpoch() == other.producerEpoch();
     }
 }
