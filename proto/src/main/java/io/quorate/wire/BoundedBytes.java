@@ -42,7 +42,7 @@ final class BoundedBytes extends OutputStream {
     void reserve(long bytes) throws IOException {
         if (bytes < 0 || bytes > limitBytes - size) {
             throw new IOException("they have more than the " + limitBytes
-                    + " bytes that are allowed; the producer must send smaller batches");
+                    + " bytes that are allowed after decompression; the producer must send smaller batches");
         }
         if (bytes > room()) {
             long wanted = Math.max(size + bytes, 2L * array.length);

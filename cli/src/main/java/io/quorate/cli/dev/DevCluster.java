@@ -110,6 +110,9 @@ final class DevCluster {
                     options.heap,
                     options.jvmOptions));
         }
+        if (options.port != 0) {
+            plan.replacedKafkaPorts().ifPresent(this::say);
+        }
         return new DevSupervisor(directory, plan, nodes, this::say);
     }
 

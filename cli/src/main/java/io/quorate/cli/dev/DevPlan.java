@@ -54,7 +54,7 @@ record DevPlan(String clusterId, List<Member> members, Map<String, String> setti
             ports.add(clientPort == 0 ? 0 : clientPort + i);
             ports.add(clientPort == 0 ? 0 : peerPort + i);
             ports.add(clientPort == 0 ? 0 : httpPort + i);
-            kafkaPorts.add(clientPort == 0 ? 0 : KAFKA_PORT + i);
+            kafkaPorts.add(clientPort == 0 ? 0 : usualKafkaPort(i + 1));
         }
         List<Integer> bound = LoopbackPorts.check(ports, kafkaPorts);
         List<Member> members = new ArrayList<>();
@@ -77,6 +77,19 @@ record DevPlan(String clusterId, List<Member> members, Map<String, String> setti
     /** The address of a node for Kafka's clients. */
     String kafkaAddress(int id) {
         return settings.getOrDefault("kafka.listen", member(id).kafkaAddress());
+    }
+
+    /** Names the usual ports for Kafka's clients that were in use, and those that replace them. Empty if there is none. */
+    Optional<String> replacedKafkaPorts() {
+        List<String> replaced = members.stream()
+                .filter(member -> !settings.containsKey("kafka.listen") && member.kafkaPort() != usualKafkaPort(member.id()))
+                .map(member -> usualKafkaPort(member.id()) + " is in use, so node " + member.id() + " takes " + member.kafkaPort())
+                .toList();
+        return replaced.isEmpty() ? Optional.empty() : Optional.of("Kafka's port " + String.join("; ", replaced));
+    }
+
+    private static int usualKafkaPort(int id) {
+        return KAFKA_PORT + id - 1;
     }
 
     /** Writes the node's configuration and returns the file. */

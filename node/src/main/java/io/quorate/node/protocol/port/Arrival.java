@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 final class Arrival extends ChannelDuplexHandler {
     private static final byte TLS_HANDSHAKE = 0x16;
 
+    /** The highest byte of the length of a Kafka client's first request. Neither HTTP/2 nor TLS begins with it. */
+    private static final byte KAFKA_FRAME = 0;
+
     /** The fatal alert "protocol version". It tells a plain client that this port speaks TLS. */
     private static final byte[] TLS_ALERT = {0x15, 3, 3, 0, 2, 2, 70};
 
@@ -42,6 +45,7 @@ final class Arrival extends ChannelDuplexHandler {
     private final Port port;
     private final Channel connection;
     private final HandshakeTurns turns;
+    private final boolean forGrpc;
     private final Consumer<Optional<SSLSession>> onAdmitted;
     private final Optional<Runnable> refusePlainText;
 
@@ -56,11 +60,13 @@ final class Arrival extends ChannelDuplexHandler {
             Port port,
             Channel connection,
             HandshakeTurns turns,
+            boolean forGrpc,
             Consumer<Optional<SSLSession>> onAdmitted,
             Optional<Runnable> refusePlainText) {
         this.port = port;
         this.connection = connection;
         this.turns = turns;
+        this.forGrpc = forGrpc;
         this.onAdmitted = onAdmitted;
         this.refusePlainText = refusePlainText;
     }
@@ -90,9 +96,9 @@ final class Arrival extends ChannelDuplexHandler {
 
     private void choose(ChannelHandlerContext context, ByteBuffer first) {
         if (ProxyProtocol.begins(first)) {
-            state = State.REFUSED;
-            port.failed(connection, ProxyProtocol.REFUSAL);
-            context.close();
+            drop(context, ProxyProtocol.REFUSAL);
+        } else if (forGrpc && first.get(first.position()) == KAFKA_FRAME) {
+            drop(context, "it seems to speak Kafka's protocol; give that client the address of kafka.advertise");
         } else if (first.get(first.position()) == TLS_HANDSHAKE && port.takesTls()) {
             state = State.IN_LINE;
             // Even the set-up takes a turn: for a thousand connections at once it would hold the loop for 100 ms.
@@ -116,6 +122,12 @@ final class Arrival extends ChannelDuplexHandler {
             context.writeAndFlush(Unpooled.wrappedBuffer(TLS_ALERT))
                     .addListener(sent -> ((DuplexChannel) connection).shutdownOutput());
         }
+    }
+
+    private void drop(ChannelHandlerContext context, String why) {
+        state = State.REFUSED;
+        port.failed(connection, why);
+        context.close();
     }
 
     private void begin(ChannelHandlerContext context) {

@@ -114,21 +114,27 @@ public final class Port {
     }
 
     /**
-     * Takes a new connection through TLS and the limits. The protocol must close it if it stays silent.
+     * Takes a new connection of gRPC through TLS and the limits. The protocol must close it if it stays silent.
      *
      * @param onAdmitted adds the protocol's handlers at the end of the pipeline; it gets the TLS session, if there is one
      */
     public void arrive(Channel connection, Consumer<Optional<SSLSession>> onAdmitted) {
-        arrive(connection, onAdmitted, Optional.empty());
+        arrive(connection, new Arrival(this, connection, turns, true, onAdmitted, Optional.empty()));
     }
 
     /**
+     * Does the same for a connection of another protocol.
+     *
      * @param refusePlainText adds handlers that tell a client in its own protocol that it needs TLS. The connection stays
      *     among the unfinished handshakes. Without it, the client gets an alert of TLS
      */
     public void arrive(
             Channel connection, Consumer<Optional<SSLSession>> onAdmitted, Optional<Runnable> refusePlainText) {
-        connection.pipeline().addFirst(new Arrival(this, connection, turns, onAdmitted, refusePlainText));
+        arrive(connection, new Arrival(this, connection, turns, false, onAdmitted, refusePlainText));
+    }
+
+    private void arrive(Channel connection, Arrival arrival) {
+        connection.pipeline().addFirst(arrival);
         arriving.add(connection.remoteAddress(), connection)
                 .ifPresent(loser -> refuse(loser, arriving.limit() + " unfinished handshakes"));
         connection.closeFuture().addListener(closed -> arriving.remove(connection));
