@@ -82,8 +82,10 @@ record DevPlan(String clusterId, List<Member> members, Map<String, String> setti
     /** Names the usual ports for Kafka's clients that were in use, and those that replace them. Empty if there is none. */
     Optional<String> replacedKafkaPorts() {
         List<String> replaced = members.stream()
-                .filter(member -> !settings.containsKey("kafka.listen") && member.kafkaPort() != usualKafkaPort(member.id()))
-                .map(member -> usualKafkaPort(member.id()) + " is in use, so node " + member.id() + " takes " + member.kafkaPort())
+                .filter(member ->
+                        !settings.containsKey("kafka.listen") && member.kafkaPort() != usualKafkaPort(member.id()))
+                .map(member -> usualKafkaPort(member.id()) + " is in use, so node " + member.id() + " takes "
+                        + member.kafkaPort())
                 .toList();
         return replaced.isEmpty() ? Optional.empty() : Optional.of("Kafka's port " + String.join("; ", replaced));
     }

@@ -443,9 +443,12 @@ public final class Connection {
             }
             Optional<WrongProtocol> other = WrongProtocol.of(length);
             other.ifPresent(protocol -> channel.write(Unpooled.wrappedBuffer(protocol.reply())));
-            throw new BadFrameException(other.map(protocol -> protocol.advice)
-                    .orElse("its frame has " + length + " bytes, but the limits are " + MIN_FRAME_BYTES + " and "
-                            + all.maxFrameBytes + "; lower the client's max.request.size"));
+            String problem = length > all.maxFrameBytes
+                    ? "its request has " + length + " bytes, but the limit is " + all.maxFrameBytes
+                            + "; lower the client's max.request.size (message.max.bytes in librdkafka)"
+                    : "its request claims " + length + " bytes, but the header alone takes " + MIN_FRAME_BYTES
+                            + "; check that the client speaks Kafka's protocol";
+            throw new BadFrameException(other.map(protocol -> protocol.advice).orElse(problem));
         }
 
         @Override

@@ -147,7 +147,12 @@ public final class PartitionReader implements Reader {
                 throw error(Kind.RECORDS_LOST, missing.gap(), "; poll again to go on behind them");
             }
             feed.close();
-            throw error(Kind.CORRUPT_REPLICA, missing.gap(), (missing.gap() instanceof Gap.Undecodable ? ". The replica is not damaged" : "") + ". Nothing was skipped; a new read can begin behind them, at offset " + missing.gap().nextOffset());
+            throw error(
+                    Kind.CORRUPT_REPLICA,
+                    missing.gap(),
+                    (missing.gap() instanceof Gap.Undecodable ? ". The replica is not damaged" : "")
+                            + ". Nothing was skipped; a new read can begin behind them, at offset "
+                            + missing.gap().nextOffset());
         }
         finished = true;
     }

@@ -98,7 +98,8 @@ final class BatchDecoder {
         } catch (InvalidBatchException invalid) {
             return Optional.of(Refusal.of(
                             Reason.CORRUPT_BATCH,
-                            "the batch at offset " + entry.baseOffset() + " is stored as its producer sent it, but cannot be decoded: "
+                            "the batch at offset " + entry.baseOffset()
+                                    + " is stored as its producer sent it, but cannot be decoded: "
                                     + invalid.getMessage() + "; to skip it, read from offset " + entry.nextOffset())
                     .with("first_offset", output.nextOffset)
                     .with("next_offset", entry.nextOffset()));
