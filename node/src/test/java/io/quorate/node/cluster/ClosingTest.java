@@ -14,6 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.security.AccessChange;
@@ -55,6 +56,25 @@ class ClosingTest {
         assertAlways(cluster, 3_000, "strangers stay out", () -> cluster.all().stream()
                 .noneMatch(node -> serves(node, "")));
         assertTrue(allServe("root"));
+    }
+
+    @Test
+    @DisplayName("gets its administrator, who can readmit a founder that has lost its disk before there was one")
+    void diskLostWhileFounding() {
+        cluster.all().forEach(node -> start(node, SecuredCluster.WITH_FILE));
+        VirtualNode lost = follower(cluster);
+        lost.kill();
+        lost.loseDisk();
+        cluster.run(3_000);
+        assertFalse(serves(cluster.metadataLeader(), "root"), "a node that is down may have an older release");
+
+        lost.start();
+
+        cluster.await("the administrator", () -> serves(cluster.metadataLeader(), "root"));
+        assertFalse(serves(cluster.metadataLeader(), ""));
+        assertFalse(lost.api().isReady(), "only an operator readmits a node");
+        cluster.change(new ClusterChange.ReadmitNode(lost.id().value())).value();
+        cluster.await("all nodes to serve", () -> allServe("root"));
     }
 
     @Test

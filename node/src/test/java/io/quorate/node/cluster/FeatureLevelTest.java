@@ -108,6 +108,25 @@ class FeatureLevelTest {
     }
 
     @Test
+    @DisplayName("waits for a node that has lost its disk until it runs the latest release, not for its readmission")
+    void lostDisk() {
+        old.addAll(List.of(1, 2, 3));
+        VirtualCluster cluster = start(cluster(3));
+        VirtualNode lost = follower(cluster);
+        lost.kill();
+        lost.loseDisk();
+        old.retainAll(List.of(lost.id().value()));
+        lost.start();
+        cluster.run(3_000);
+        assertEquals(0, level(cluster.metadataLeader()));
+
+        old.clear();
+
+        cluster.await("the latest level", () -> level(cluster.metadataLeader()) == LATEST);
+        assertEquals(false, lost.api().isReady());
+    }
+
+    @Test
     @DisplayName("must have risen before idle nodes send signs of life that an older release would not hear")
     void signsOfLife() {
         old.add(3);

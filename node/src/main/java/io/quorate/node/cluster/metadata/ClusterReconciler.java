@@ -138,15 +138,23 @@ final class ClusterReconciler {
      * that command. So the whole log must be applied first: an unapplied entry might admit such a node.
      */
     private void raiseFeatureLevel() {
-        int known = nodesOfMembers().stream()
-                .mapToInt(
-                        node -> peers.takesPart(node) ? peers.featureLevel(node).orElse(0) : 0)
-                .min()
-                .orElse(0);
+        int known = nodesOfMembers().stream().mapToInt(this::runningLevel).min().orElse(0);
         if (known > registry.featureLevel()
                 && replica.appliedIndex() == replica.core().lastIndex()) {
             propose(new Change.RaiseFeatureLevel(known));
         }
+    }
+
+    /**
+     * Returns the level that the node's running release knows; 0 if the node is down or its word has no weight.
+     *
+     * <p>A node that asks for admission with an empty disk counts. Its readmission may have to wait for the level: a new
+     * closed cluster serves no operator until it has an administrator, and users need a level.
+     */
+    private int runningLevel(NodeId node) {
+        boolean counts =
+                peers.takesPart(node) || peers.isUp(node) && asking.apply(node).isPresent();
+        return counts ? peers.featureLevel(node).orElse(0) : 0;
     }
 
     /** Returns a refusal if the node's release is too old for this cluster. */
