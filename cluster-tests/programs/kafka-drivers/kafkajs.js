@@ -27,10 +27,12 @@ async function produce() {
   await producer.connect();
   if (options.transaction) await producer.transaction();
   const compression = options.compression === 'gzip' ? CompressionTypes.GZIP : CompressionTypes.None;
-  for await (const messages of batches()) {
-    const results = await producer.send({ topic: options.topic, messages, compression });
-    results.forEach(({ partition, baseOffset }) => acknowledged(messages, partition, baseOffset));
+  // Its retry goes by broker: it skips a new leader that has answered for another partition. So a call has one partition.
+  async function send([partition, messages]) {
+    const [{ baseOffset }] = await producer.send({ topic: options.topic, messages, compression });
+    acknowledged(messages, partition, baseOffset);
   }
+  for await (const records of batches()) await Promise.all([...Map.groupBy(records, (record) => record.partition)].map(send));
   await producer.disconnect();
 }
 
