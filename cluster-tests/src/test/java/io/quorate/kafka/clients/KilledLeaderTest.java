@@ -57,7 +57,9 @@ class KilledLeaderTest {
             killBeforeItAnswers(victim(client, topic), topic, producer);
             topic.feed(producer, 300);
             producer.finish();
-            assertEquals(client.reportsAcknowledgements() ? topic.sent() : 0, Seen.by(producer).size());
+            assertEquals(
+                    client.reportsAcknowledgements() ? topic.sent() : 0,
+                    Seen.by(producer).size());
             int stored = topic.log().size();
             consumer.await(
                     "it has read the log",

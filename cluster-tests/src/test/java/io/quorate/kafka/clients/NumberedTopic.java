@@ -13,6 +13,7 @@ import io.quorate.client.TopicReader;
 import io.quorate.client.consumer.GroupDescription;
 import io.quorate.client.consumer.GroupPosition;
 import io.quorate.client.consumer.GroupSummary;
+import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -40,6 +41,14 @@ public final class NumberedTopic {
     static NumberedTopic create(TestCluster cluster, int partitions) {
         NumberedTopic topic = new NumberedTopic(cluster);
         cluster.createTopic(topic.name, partitions);
+        // On a busy machine another node may win the first election. It would hand over in the middle of the test.
+        Await.until(
+                "the preferred nodes lead",
+                Driver.LIMIT,
+                () -> cluster.client().admin().describeTopic(topic.name).partitions().stream()
+                        .allMatch(each ->
+                                cluster.leader(topic.name, each.partition()).id()
+                                        == each.replicas().get(0)));
         return topic;
     }
 
