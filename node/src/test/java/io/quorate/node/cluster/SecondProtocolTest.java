@@ -186,7 +186,7 @@ class SecondProtocolTest {
         cluster.run(2_000);
 
         assertEquals(List.of("done Trim topic \"orders\""), auditOfAda(0));
-        assertEquals(List.of("refused Connect topic \"secrets\"", "refused Connect topic \"orders\""), auditOfAda(1));
+        assertEquals(List.of("refused Read topic \"secrets\"", "refused Append topic \"orders\""), auditOfAda(1));
     }
 
     private List<String> auditOfAda(int partition) {
