@@ -229,7 +229,7 @@ class GroupVerbsTest {
 
         assertEquals(4, run("group delete billing").exitCode());
         assertEquals(4, run("group describe billing").exitCode());
-        assertEquals(2, run("group describe no/slash").exitCode());
+        assertEquals(2, run("group describe " + "x".repeat(256)).exitCode());
         Ran explained = run("explain --group billing");
         assertEquals(4, explained.exitCode());
         assertSays("deleted", explained.out());
