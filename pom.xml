@@ -613,6 +613,7 @@
       <properties>
         <!-- An option that javac ignores takes the place of the plugin. -->
         <quorate.checks>-XDunchecked</quorate.checks>
+        <spotless.check.skip>true</spotless.check.skip>
       </properties>
     </profile>
     <profile>

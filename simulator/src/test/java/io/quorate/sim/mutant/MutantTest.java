@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.parallel.Execution;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MutantTest {
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"M03", "M05", "M24", "E83"})
+    @Tag("mutants")
     @DisplayName("finds a deliberate bug and names the broken invariant")
     void kills(String id) {
         MutantHunt hunt = new MutantHunt(Mutant.named(id)).run(1, 100);
@@ -36,6 +38,7 @@ class MutantTest {
     }
 
     @Test
+    @Tag("mutants")
     @DisplayName(
             "finds a bug, and shortens the failing run to a scenario that breaks the same invariant and has a timeline")
     void minimises() {
@@ -58,6 +61,7 @@ class MutantTest {
 
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"C1", "C6"})
+    @Tag("mutants")
     @DisplayName("reports nothing for a harmless change")
     void sparesControl(String id) {
         MutantHunt hunt = new MutantHunt(Mutant.named(id)).run(1, 5);
