@@ -176,13 +176,16 @@ class LoginTest {
         String first = kafka.userWithToken("cleo", HOUR);
         String second =
                 kafka.security.createToken("cleo", Duration.ofDays(30), "").secret();
-        try (RawClient client = kafka.connect()) {
+        try (RawClient client = kafka.connect();
+                RawClient unrenewed = kafka.connect()) {
             login(client, "OAUTHBEARER", bearer(first), 2);
+            login(unrenewed, "OAUTHBEARER", bearer(first), 2);
 
             long lifetime = login(client, "OAUTHBEARER", bearer(second), 2).sessionLifetimeMs();
             kafka.security.revokeToken(first.split("_", -1)[1]);
+            // The node may learn of the revocation a moment after the leader has acknowledged it.
+            assertTimeout(Duration.ofSeconds(5), () -> assertTrue(unrenewed.isClosedByNode()));
             try (RawClient late = kafka.connect()) {
-                // A refusal comes from a current registry, so the node knows of the revocation afterwards.
                 assertEquals(
                         Errors.SASL_AUTHENTICATION_FAILED.code(),
                         login(late, "OAUTHBEARER", bearer(first), 2).errorCode());
