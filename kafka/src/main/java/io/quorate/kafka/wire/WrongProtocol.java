@@ -14,6 +14,13 @@ enum WrongProtocol {
 
     private static final Set<String> METHODS = Set.of("GET ", "POST", "PUT ", "HEAD", "DELE", "PATC", "OPTI");
     private static final int TLS_HANDSHAKE = 0x1603;
+    private static final String BAD_REQUEST = """
+            HTTP/1.1 400 Bad Request\r
+            Connection: close\r
+            Content-Type: text/plain\r
+            \r
+            This port is for Kafka's clients. HTTP is served at http.listen.
+            """;
 
     final String advice;
 
@@ -35,10 +42,6 @@ enum WrongProtocol {
 
     /** The bytes that make the client show a cause; none if there are no such bytes. */
     byte[] reply() {
-        return this == HTTP
-                ? ("HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: text/plain\r\n\r\n"
-                                + "This port is for Kafka's clients. HTTP is served at http.listen.\n")
-                        .getBytes(StandardCharsets.US_ASCII)
-                : new byte[0];
+        return this == HTTP ? BAD_REQUEST.getBytes(StandardCharsets.US_ASCII) : new byte[0];
     }
 }
