@@ -16,6 +16,7 @@ import japicmp.model.JApiBehavior;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
 import japicmp.model.JApiCompatibilityChange;
+import japicmp.model.JApiConstructor;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URISyntaxException;
@@ -118,7 +119,11 @@ class ReleasedLibrariesTest {
     }
 
     private static Stream<String> breaks(JApiClass type) {
-        Stream<JApiBehavior> behaviour = Stream.concat(type.getMethods().stream(), type.getConstructors().stream());
+        // Programs cannot call a constructor that the release kept to its package.
+        Stream<JApiConstructor> constructors = type.getConstructors().stream()
+                .filter(made ->
+                        made.getAccessModifier().getOldModifier().orElse(null) != AccessModifier.PACKAGE_PROTECTED);
+        Stream<JApiBehavior> behaviour = Stream.concat(type.getMethods().stream(), constructors);
         return Stream.of(
                         describe(type.getFullyQualifiedName(), type),
                         behaviour.flatMap(
