@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * What went wrong with numbered records.
+ * Counts the numbered records that were lost, doubled or reordered.
  *
  * @param lost      records that never came, or only with another value
  * @param doubled   further copies of a record

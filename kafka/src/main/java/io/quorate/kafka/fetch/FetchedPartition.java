@@ -64,7 +64,7 @@ final class FetchedPartition {
     private final Deque<LogEntry> buffer = new ArrayDeque<>(0);
     private long bufferedBytes;
 
-    // What the client has last asked for. A session keeps it from fetch to fetch.
+    // The client's latest request for this partition. A session keeps it from fetch to fetch.
     private long fetchOffset;
     private int maxBytes;
     private int leaderEpoch;

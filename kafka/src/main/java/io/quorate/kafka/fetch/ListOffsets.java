@@ -61,7 +61,7 @@ final class ListOffsets {
         return new TopicPartition(topic.name(), asked.partitionIndex());
     }
 
-    /** What the questions of one request share. */
+    /** The state that the questions of one request share. */
     private final class Answer {
         private final Request<ListOffsetsRequestData> request;
         private final Map<TopicPartition, Long> mentions;

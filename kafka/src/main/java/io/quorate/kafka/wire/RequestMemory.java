@@ -121,7 +121,7 @@ final class RequestMemory {
         private final Consumer<String> close;
         private long bytes;
 
-        /** What the connection has last asked for. */
+        /** The bytes that the connection has last asked for. */
         private long wantedBytes;
 
         /** When the connection last began to hold memory, finished a request, or began or ceased to wait. */
