@@ -50,8 +50,8 @@ import java.util.OptionalLong;
  * @param before the intact entry just before the damage; empty if all earlier entries are known to be committed
  * @param behind the first intact entry after the damage, if there is one
  * @param term the newest term in which this replica may have voted or acknowledged entries
- * @param isRooted false if the other replicas have trimmed {@link #before}. Then only the entry after the damage can
- *     show that the logs are equal
+ * @param isRooted false if the other replicas have trimmed {@link #before}. Then only the entry after the damage, or a
+ *     snapshot that ends with {@link #before}, can show that the logs are equal
  */
 record RepairPlan(
         long firstIndex,
@@ -175,6 +175,16 @@ record RepairPlan(
      */
     boolean isMendedBy(EntryId snapshotEnd) {
         return snapshotEnd.term() > term || snapshotEnd.index() >= firstIndex;
+    }
+
+    /** Whether a snapshot that ends with this entry shows which entry is committed in the place of {@link #before}. */
+    boolean isRootedBy(EntryId snapshotEnd) {
+        return before.filter(entry -> entry.index() == snapshotEnd.index()).isPresent();
+    }
+
+    /** The plan for the case that {@link #before} has turned out to be committed. */
+    RepairPlan withCommittedStart() {
+        return new RepairPlan(firstIndex, lastIndex, Optional.empty(), behind, term, true);
     }
 
     /** True if the end of the log is unknown. The repair then needs a term that is new to this replica. */

@@ -396,7 +396,7 @@ final class ReplicaRepair {
             askForSnapshot(
                     from, "node " + from.value() + " has trimmed the entries that are needed to compare the logs");
         } else if (step instanceof RepairPlan.Cut cut) {
-            mend("drops the uncommitted entries from index " + cut.fromIndex() + " on", () -> log.cut(cut.fromIndex()));
+            cut(cut.fromIndex());
         } else {
             askNext("node " + from.value() + " knows " + reply.committed()
                     + " to be committed; the repair needs a later committed entry");
@@ -512,14 +512,19 @@ final class ReplicaRepair {
         }
         pieces.forget();
         Snapshot snapshot = whole.get();
-        if (!plan().isMendedBy(snapshot.last())) {
-            askNext("node " + from.value() + " has a snapshot of " + snapshot.last()
+        EntryId last = snapshot.last();
+        if (plan().isMendedBy(last)) {
+            mend("goes on from the snapshot of " + last + " of node " + from.value(), () -> log.continueFrom(snapshot));
+        } else if (!plan().isRootedBy(last)) {
+            askNext("node " + from.value() + " has a snapshot of " + last
                     + ", which ends before the entries that are damaged, from index " + plan().firstIndex() + " on");
-            return;
+        } else if (plan().before().equals(Optional.of(last))) {
+            plan = plan().withCommittedStart();
+            forgetFetched();
+            ask(plan().start());
+        } else {
+            cut(plan().firstIndex());
         }
-        mend(
-                "goes on from the snapshot of " + snapshot.last() + " of node " + from.value(),
-                () -> log.continueFrom(snapshot));
     }
 
     private static String describe(List<LogEntry> entries) {
@@ -527,6 +532,10 @@ final class ReplicaRepair {
     }
 
     // ---- mending
+
+    private void cut(long fromIndex) {
+        mend("drops the uncommitted entries from index " + fromIndex + " on", () -> log.cut(fromIndex));
+    }
 
     private void mend(String what, Runnable mending) {
         progress = what;
