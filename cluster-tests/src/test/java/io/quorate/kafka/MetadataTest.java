@@ -14,6 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -141,6 +143,29 @@ class MetadataTest {
             assertEquals(Errors.UNKNOWN_TOPIC_ID.code(), byId.errorCode());
             assertNull(byId.name());
             earlier = created.topicId();
+        }
+    }
+
+    @Test
+    @DisplayName("names the next leader to librdkafka before it drops the killed one")
+    void killedLeaderForLibrdkafka() {
+        TestNode leader = cluster.leader("orders", 0);
+        try (RawClient client = new RawClient(allBut(leader).get(0).kafkaAddress())) {
+            client.call(
+                    new ApiVersionsRequestData()
+                            .setClientSoftwareName("librdkafka")
+                            .setClientSoftwareVersion("2.14.0"),
+                    3,
+                    ApiVersionsResponseData.class);
+
+            leader.kill();
+            MetadataResponseData response;
+            do {
+                response = client.call(about("orders"), 12, MetadataResponseData.class);
+            } while (only(response).partitions().get(0).offlineReplicas().isEmpty());
+
+            assertNotEquals(leader.id(), only(response).partitions().get(0).leaderId());
+            assertEquals(brokersOf(cluster.nodes()), brokersIn(response));
         }
     }
 

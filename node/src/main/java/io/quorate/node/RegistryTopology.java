@@ -19,11 +19,18 @@ import java.util.function.Consumer;
 
 /** Answers look-ups from the registry and from the reports of the peers. Event loop only. */
 record RegistryTopology(MetadataService metadata, Peers peers, ClusterDescription description) implements Topology {
+    private static final long JUST_LOST_MILLIS = 5_000;
+
     @Override
     public List<Member> members() {
         return metadata.members().stream()
-                .map(node -> new Member(node.value(), kafkaAddress(node.value()), peers.takesPart(node)))
+                .map(node ->
+                        new Member(node.value(), kafkaAddress(node.value()), peers.takesPart(node), isJustLost(node)))
                 .toList();
+    }
+
+    private boolean isJustLost(NodeId node) {
+        return !peers.isUp(node) && peers.lastContactMillis(node).orElse(Long.MAX_VALUE) < JUST_LOST_MILLIS;
     }
 
     @Override

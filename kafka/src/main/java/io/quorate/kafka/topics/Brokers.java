@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Shows nodes as Kafka's brokers. A broker's id is the id of its node. Event loop only. */
 public final class Brokers {
@@ -57,15 +58,21 @@ public final class Brokers {
     /**
      * Returns the brokers that clients should use: those in contact. A node that is cut off lists all, because a client
      * forgets the brokers that are missing from an answer, and would never leave this node.
+     *
+     * <p>librdkafka also gets a node that was just lost. If one answer both drops a leader and names its successor, the
+     * ending thread of the old broker can take the partition from the new one, until the next scan a second later.
+     * Other clients must not get that node, because they would choose it for their next request.
      */
-    List<Broker> listed(Topology topology) {
-        return list(topology, isCutOff(topology));
+    List<Broker> listed(Topology topology, boolean forLibrdkafka) {
+        boolean cutOff = isCutOff(topology);
+        return list(topology, member -> cutOff || (forLibrdkafka && member.justLost()));
     }
 
-    List<Broker> list(Topology topology, boolean alsoOutOfContact) {
+    /** Returns the brokers in contact, and those of the others that are wanted. */
+    List<Broker> list(Topology topology, Predicate<Topology.Member> isWanted) {
         List<Broker> brokers = new ArrayList<>();
         for (Topology.Member member : topology.members()) {
-            if (member.inContact() || alsoOutOfContact) {
+            if (member.inContact() || isWanted.test(member)) {
                 broker(member.nodeId(), member.kafkaAddress()).ifPresent(brokers::add);
             }
         }

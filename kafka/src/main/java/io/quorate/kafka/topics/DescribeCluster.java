@@ -45,8 +45,8 @@ final class DescribeCluster {
         DescribeClusterResponseData response = new DescribeClusterResponseData()
                 .setClusterId(host.settings().clusterId())
                 .setControllerId(brokers.controller(lookup.topology()));
-        List<Broker> inContact = brokers.list(lookup.topology(), false);
-        for (Broker broker : brokers.list(lookup.topology(), asked.includeFencedBrokers())) {
+        List<Broker> inContact = brokers.list(lookup.topology(), member -> false);
+        for (Broker broker : brokers.list(lookup.topology(), member -> asked.includeFencedBrokers())) {
             response.brokers()
                     .add(new DescribeClusterBroker()
                             .setBrokerId(broker.id())

@@ -205,7 +205,8 @@ final class Metadata {
                 request.connection().close("this node has stopped taking part in the cluster");
                 return;
             }
-            List<Broker> listed = brokers.listed(lookup.topology());
+            List<Broker> listed =
+                    brokers.listed(lookup.topology(), request.connection().isLibrdkafka());
             MetadataResponseData response = new MetadataResponseData()
                     .setClusterId(host.settings().clusterId())
                     .setControllerId(brokers.controller(lookup.topology()));

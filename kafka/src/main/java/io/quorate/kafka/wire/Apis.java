@@ -97,6 +97,7 @@ public final class Apis {
     }
 
     private void listVersions(Request<ApiVersionsRequestData> request) {
+        request.connection().onSoftwareName(request.body().clientSoftwareName());
         ApiVersionsResponseData response = versions();
         features.forEach(feature -> feature.accept(response));
         request.answer(response);

@@ -99,6 +99,7 @@ public final class Connection {
     /** Whether the client has closed its side. A producer with acks=0 does so as soon as it has sent its batches. */
     private boolean inputEnded;
 
+    private boolean librdkafka;
     private boolean closed;
 
     Connection(OpenConnections all, Channel channel, Origin origin, Optional<Refusal> barred) {
@@ -127,6 +128,15 @@ public final class Connection {
     /** Empty until the client has logged in, or has been let in without credentials. */
     public Optional<Caller> caller() {
         return caller;
+    }
+
+    /** Whether the client has named itself as librdkafka, or as one of Confluent's wrappers around it. */
+    public boolean isLibrdkafka() {
+        return librdkafka;
+    }
+
+    void onSoftwareName(String name) {
+        librdkafka = name.contains("rdkafka") || name.startsWith("confluent-kafka-");
     }
 
     public Door door() {

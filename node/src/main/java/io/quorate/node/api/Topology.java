@@ -19,8 +19,11 @@ public interface Topology {
         public static final Leader UNKNOWN = new Leader(0, 0);
     }
 
-    /** @param kafkaAddress host:port; empty if the node has no port for Kafka's clients */
-    record Member(int nodeId, String kafkaAddress, boolean inContact) {}
+    /**
+     * @param kafkaAddress host:port; empty if the node has no port for Kafka's clients
+     * @param justLost whether the node is down, but was heard within the last few seconds
+     */
+    record Member(int nodeId, String kafkaAddress, boolean inContact, boolean justLost) {}
 
     /** Returns the members of the cluster, by id. */
     List<Member> members();
