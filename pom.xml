@@ -24,6 +24,7 @@
     <module>node</module>
     <module>simulator</module>
     <module>kafka</module>
+    <module>console</module>
     <module>cli</module>
     <module>testkit</module>
     <module>examples</module>
@@ -98,13 +99,18 @@
     <jspecify.version>1.0.1</jspecify.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.6</logback.version>
+    <fastcsv.version>4.4.0</fastcsv.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <prometheus.version>1.9.0</prometheus.version>
     <!-- The module kafka uses classes that Kafka calls internal, so any other version may need changes there. -->
     <kafka.version>4.4.0</kafka.version>
+    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <opentelemetry-proto.version>1.9.0-alpha</opentelemetry-proto.version>
     <jetty.version>12.1.15</jetty.version>
+    <!-- The console's pages; console/pom.xml unpacks them. -->
+    <lit-html.version>3.3.1</lit-html.version>
     <!-- Tests only: checks the OpenAPI description. Its parts name different versions of Jackson and SnakeYAML. -->
     <swagger-parser.version>2.1.49</swagger-parser.version>
     <jackson.version>2.23.0</jackson.version>
@@ -176,6 +182,11 @@
         <version>${logback.version}</version>
       </dependency>
       <dependency>
+        <groupId>de.siegmar</groupId>
+        <artifactId>fastcsv</artifactId>
+        <version>${fastcsv.version}</version>
+      </dependency>
+      <dependency>
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
@@ -221,6 +232,43 @@
         <groupId>io.prometheus</groupId>
         <artifactId>prometheus-metrics-exposition-textformats</artifactId>
         <version>${prometheus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.prometheus</groupId>
+        <artifactId>prometheus-metrics-instrumentation-jvm</artifactId>
+        <version>${prometheus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.opentelemetry</groupId>
+        <artifactId>opentelemetry-api</artifactId>
+        <version>${opentelemetry.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.opentelemetry</groupId>
+        <artifactId>opentelemetry-sdk-trace</artifactId>
+        <version>${opentelemetry.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.opentelemetry</groupId>
+        <artifactId>opentelemetry-exporter-otlp</artifactId>
+        <version>${opentelemetry.version}</version>
+        <exclusions>
+          <!-- The JDK's HTTP client sends instead; OkHttp would bring Kotlin's library. -->
+          <exclusion>
+            <groupId>io.opentelemetry</groupId>
+            <artifactId>opentelemetry-exporter-sender-okhttp</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.opentelemetry</groupId>
+        <artifactId>opentelemetry-exporter-sender-jdk</artifactId>
+        <version>${opentelemetry.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.opentelemetry.proto</groupId>
+        <artifactId>opentelemetry-proto</artifactId>
+        <version>${opentelemetry-proto.version}</version>
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
@@ -294,6 +342,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-kafka</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-console</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -59,20 +59,36 @@
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
           <protocVersion>${protobuf.gencode.version}</protocVersion>
-          <binaryMavenPlugins>
-            <binaryMavenPlugin>
-              <groupId>io.grpc</groupId>
-              <artifactId>protoc-gen-grpc-java</artifactId>
-              <version>${grpc.protoc-plugin.version}</version>
-              <options>@generated=omit</options>
-            </binaryMavenPlugin>
-          </binaryMavenPlugins>
         </configuration>
         <executions>
           <execution>
             <goals>
               <goal>generate</goal>
             </goals>
+            <configuration>
+              <binaryMavenPlugins>
+                <binaryMavenPlugin>
+                  <groupId>io.grpc</groupId>
+                  <artifactId>protoc-gen-grpc-java</artifactId>
+                  <version>${grpc.protoc-plugin.version}</version>
+                  <options>@generated=omit</options>
+                </binaryMavenPlugin>
+              </binaryMavenPlugins>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- Generated code has no comments. A node takes those of its OpenAPI description from this file. An execution
+                 that writes it is never incremental, so it must not generate the code too. -->
+            <id>descriptors</id>
+            <goals>
+              <goal>generate</goal>
+            </goals>
+            <configuration>
+              <javaEnabled>false</javaEnabled>
+              <incrementalCompilation>false</incrementalCompilation>
+              <outputDescriptorFile>${project.build.outputDirectory}/io/quorate/v1/descriptors.binpb</outputDescriptorFile>
+              <outputDescriptorIncludeSourceInfo>true</outputDescriptorIncludeSourceInfo>
+            </configuration>
           </execution>
         </executions>
       </plugin>

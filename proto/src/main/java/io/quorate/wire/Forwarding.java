@@ -17,5 +17,12 @@ public final class Forwarding {
     /** The node also passes on a read that follows the log. */
     public static final String ALWAYS = "always";
 
+    /** Followed by the id of a node. The call is for that node, whichever node gets it, and goes no further. */
+    public static final String NODE = "node=";
+
+    /** A trailer of a call with {@link #NODE} that was not passed on, and so has had no effect. */
+    public static final Metadata.Key<String> NOT_SENT =
+            Metadata.Key.of("quorate-not-sent", Metadata.ASCII_STRING_MARSHALLER);
+
     private Forwarding() {}
 }

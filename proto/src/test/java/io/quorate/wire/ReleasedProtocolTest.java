@@ -12,11 +12,15 @@ import com.google.protobuf.Descriptors.ServiceDescriptor;
 import io.quorate.internal.v1.AccessCommand;
 import io.quorate.internal.v1.KnownPeers;
 import io.quorate.internal.v1.MetadataCommand;
+import io.quorate.internal.v1.NodeReport;
 import io.quorate.internal.v1.PeerFrame;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.ErrorReason;
 import io.quorate.v1.FindCoordinatorRequest;
+import io.quorate.v1.GetStatusRequest;
+import io.quorate.v1.ReadTopicRequest;
+import io.quorate.v1.SearchRequest;
 import io.quorate.v1.SecurityMode;
 import io.quorate.v1.Topic;
 import java.io.IOException;
@@ -43,7 +47,11 @@ class ReleasedProtocolTest {
             ErrorReason.getDescriptor().getFile(),
             FindCoordinatorRequest.getDescriptor().getFile(),
             SecurityMode.getDescriptor().getFile(),
+            GetStatusRequest.getDescriptor().getFile(),
+            SearchRequest.getDescriptor().getFile(),
+            ReadTopicRequest.getDescriptor().getFile(),
             AccessCommand.getDescriptor().getFile(),
+            NodeReport.getDescriptor().getFile(),
             PeerFrame.getDescriptor().getFile(),
             MetadataCommand.getDescriptor().getFile(),
             KnownPeers.getDescriptor().getFile());

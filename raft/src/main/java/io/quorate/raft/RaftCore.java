@@ -6,9 +6,11 @@ import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.RecoveredLog;
+import io.quorate.raft.log.TermStarts;
 import io.quorate.raft.message.Message;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * One member of a Raft group: a state machine without I/O, clock or logger. The same inputs and the same seed give the
@@ -461,6 +463,21 @@ public final class RaftCore {
     /** The offset that the next record will get. */
     public long nextOffset() {
         return core.log().nextOffset();
+    }
+
+    /** The first offset in or after this entry. Empty if the entry is not in memory any more. */
+    public OptionalLong offsetAt(long index) {
+        if (index > lastIndex()) {
+            return OptionalLong.of(nextOffset());
+        }
+        return index < tailStart()
+                ? OptionalLong.empty()
+                : OptionalLong.of(tailEntry(index).baseOffset());
+    }
+
+    /** A copy of the terms of all entries. */
+    public TermStarts terms() {
+        return core.log().terms().copy();
     }
 
     /** Entries in memory that are not yet committed, in bytes ({@link LogEntry#sizeBytes}). */

@@ -43,7 +43,8 @@ public final class Volumes implements BeforeAllCallback, AfterAllCallback {
 
         /** Only the suite {@code filesystems} mounts anything. */
         public boolean isTried() {
-            return this == TEMPORARY_DIRECTORY || "filesystems".equals(System.getProperty("suite"));
+            return this == TEMPORARY_DIRECTORY
+                    || System.getProperty("suite", "").contains("filesystems");
         }
     }
 

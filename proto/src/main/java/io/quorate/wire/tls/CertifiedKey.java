@@ -33,15 +33,25 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
         chain = List.copyOf(chain);
     }
 
+    /** Reads two files that need no password: see {@link #read(Path, Path, Optional)}. */
+    public static CertifiedKey read(Path certificateFile, Path keyFile) {
+        return read(certificateFile, keyFile, Optional.empty());
+    }
+
     /**
-     * Reads two PEM files, which may be the same one. The certificates may come in any order. Of an old and a
-     * renewed one, the renewed one is taken.
+     * Reads two files of PEM or PKCS#12, which may be the same one. The certificates may come in any order. Of an old
+     * and a renewed one, the renewed one is taken.
      *
+     * @param passwordFile has the password of an encrypted key, or of PKCS#12
      * @throws TlsFileException if a file is unusable, or the key fits none of the certificates
      */
-    public static CertifiedKey read(Path certificateFile, Path keyFile) {
-        Set<X509Certificate> left = new LinkedHashSet<>(Pem.certificates(certificateFile));
-        PrivateKey key = Pem.privateKey(keyFile);
+    public static CertifiedKey read(Path certificateFile, Path keyFile, Optional<Path> passwordFile) {
+        Optional<Pkcs12> store = Pkcs12.read(certificateFile, passwordFile);
+        Set<X509Certificate> left =
+                new LinkedHashSet<>(store.map(Pkcs12::certificates).orElseGet(() -> Pem.certificates(certificateFile)));
+        PrivateKey key = (keyFile.equals(certificateFile) ? store : Pkcs12.read(keyFile, passwordFile))
+                .map(Pkcs12::key)
+                .orElseGet(() -> Pem.privateKey(keyFile, passwordFile));
         if (key instanceof ECKey ec && ec.getParams().getOrder().bitLength() > MAX_CURVE_BITS) {
             throw new TlsFileException(
                     keyFile, "holds a key on a curve that gRPC's TLS rejects; use P-256, P-384 or RSA");

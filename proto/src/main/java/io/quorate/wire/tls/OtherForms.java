@@ -104,7 +104,7 @@ final class OtherForms {
     private static Optional<String> ofBinary(byte[] bytes) {
         if (Der.startsWith(bytes, HexFormat.of().parseHex("feedfeed"))
                 || Der.startsWith(bytes, HexFormat.of().parseHex("cececece"))) {
-            return Optional.of("a Java key store; as the first of two steps, convert it to PKCS#12 with: "
+            return Optional.of("a Java key store; convert it to PKCS#12 with: "
                     + "keytool -importkeystore -srckeystore FILE -destkeystore NEW_FILE -deststoretype pkcs12");
         }
         // Kubernetes shows a secret in this form.

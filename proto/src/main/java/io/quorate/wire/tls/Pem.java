@@ -16,6 +16,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
+import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
@@ -23,8 +24,10 @@ import java.security.cert.X509Certificate;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -39,6 +42,8 @@ public final class Pem {
     private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,40})-----");
     static final String CERTIFICATE = "CERTIFICATE";
     private static final String KEY = "PRIVATE KEY";
+    private static final String DAMAGED_KEY = "holds a damaged key; copy it again";
+    private static final Pattern DEK_INFO = Pattern.compile("DEK-Info: *([A-Z0-9-]+),(\\p{XDigit}+)");
     private static final byte[] RSA = Der.objectId(1, 2, 840, 113549, 1, 1, 1);
     static final byte[] EC = Der.objectId(1, 2, 840, 10045, 2, 1);
 
@@ -80,17 +85,21 @@ public final class Pem {
 
     /** Reads an EC or RSA key that is not encrypted, in the form of PKCS#8, SEC1 or PKCS#1. */
     public static PrivateKey privateKey(Path file) {
+        return privateKey(file, Optional.empty());
+    }
+
+    /** @param passwordFile is read only if the key is encrypted */
+    static PrivateKey privateKey(Path file, Optional<Path> passwordFile) {
         List<Block> keys = blocks(file, KEY);
         if (keys.size() > 1) {
             throw new TlsFileException(file, "holds " + keys.size() + " private keys; keep only one");
         }
         Block key = keys.get(0);
-        if (key.label().startsWith("ENCRYPTED") || key.body().contains("4,ENCRYPTED")) {
-            throw new TlsFileException(
-                    file, "holds an encrypted key; decrypt it with: openssl pkey -in FILE -out NEW_FILE");
+        boolean encrypted = key.label().startsWith("ENCRYPTED") || key.body().contains("4,ENCRYPTED");
+        if (encrypted && passwordFile.isEmpty()) {
+            throw new TlsFileException(file, "holds an encrypted key; " + KeyPassword.HOW_TO_GIVE);
         }
-        String damaged = "holds a damaged key; copy it again";
-        byte[] der = key.bytes(file, damaged);
+        byte[] der = encrypted ? decrypt(file, key, passwordFile.orElseThrow()) : key.bytes(file, DAMAGED_KEY);
         try {
             der = switch (key.label()) {
                 case "RSA PRIVATE KEY" -> pkcs8(RSA, Der.nothing(), der);
@@ -99,10 +108,35 @@ public final class Pem {
             };
             return parseKey(der);
         } catch (GeneralSecurityException | IllegalArgumentException unusable) {
-            String problem = key.label().matches("(RSA |EC )?" + KEY)
-                    ? damaged
+            String problem = key.label().matches("(RSA |EC |ENCRYPTED )?" + KEY)
+                    ? DAMAGED_KEY
                     : "holds a key of another kind (" + key.label() + "); " + OtherForms.GOOD_KEYS + ", as PKCS#8";
             throw new TlsFileException(file, OtherForms.ofKey(der).orElse(problem), unusable);
+        }
+    }
+
+    private static byte[] decrypt(Path file, Block key, Path passwordFile) {
+        String password = KeyPassword.read(passwordFile);
+        Matcher header = DEK_INFO.matcher(key.body());
+        boolean traditional = header.find();
+        byte[] encrypted = (traditional ? new Block(key.label(), key.body().substring(header.end())) : key)
+                .bytes(file, DAMAGED_KEY);
+        try {
+            byte[] der = traditional
+                    ? EncryptedKey.ofTraditional(header.group(1), header.group(2), encrypted, password)
+                    : EncryptedKey.ofPkcs8(encrypted, password);
+            // One wrong password in 256 yields a valid padding.
+            if (Arrays.equals(der, Der.sequence(Der.find(Der.SEQUENCE, der)))) {
+                return der;
+            }
+            throw new InvalidKeySpecException();
+        } catch (NoSuchAlgorithmException unknown) {
+            throw new TlsFileException(
+                    file,
+                    "holds a key with an encryption that is not supported, such as scrypt or over 5,000,000 rounds;"
+                            + " encrypt it again with: openssl pkey -aes256 -in FILE -out NEW_FILE");
+        } catch (GeneralSecurityException | IOException | IllegalArgumentException wrong) {
+            throw KeyPassword.doesNotOpen(file, passwordFile);
         }
     }
 
@@ -111,7 +145,7 @@ public final class Pem {
         try {
             byte[] bytes = TextFile.bytesOf(file, MAX_FILE_BYTES);
             if (bytes.length > MAX_FILE_BYTES) {
-                throw new TlsFileException(file, "is larger than 1 MiB; name a PEM file");
+                throw new TlsFileException(file, "is larger than 1 MiB; name a PEM or PKCS#12 file");
             }
             return bytes;
         } catch (NoSuchFileException missing) {

@@ -7,6 +7,11 @@ import java.nio.file.Path;
 public final class TlsFileException extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
 
+    /** For a file whose name must not be shown. */
+    TlsFileException(String message) {
+        super(message);
+    }
+
     /** @param problem continues the sentence that begins with the file's name */
     public TlsFileException(Path file, String problem) {
         super(file + " " + problem);

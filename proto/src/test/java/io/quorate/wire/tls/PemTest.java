@@ -13,7 +13,9 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -122,7 +124,6 @@ class PemTest {
         "x509 -in crt -outform der, a certificate as DER, crt",
         "crl2pkcs7 -nocrl -certfile crt, PKCS#7, crt",
         "crl2pkcs7 -nocrl -certfile crt -outform der, PKCS#7, crt",
-        "pkcs12 -export -in crt -inkey key -passout pass:secret, PKCS#12, crt",
         "base64 -in crt, base64, crt",
         "pkey -in key -outform der, a key as DER, key",
         "pkey -in key -ec_param_enc explicit, explicit parameters, key",
@@ -137,13 +138,13 @@ class PemTest {
                 .getMessage();
 
         assertTrue(message.contains(form), message);
-        follow(message, "other", "converted", form.equals("PKCS#12") ? " -passin pass:secret" : "");
+        follow(message, "other", "converted", "");
         assertEquals(
                 NODE.chain(), readWith(replaced, directory.resolve("converted")).chain());
     }
 
     @Test
-    @DisplayName("that are a Java key store are refused with the commands that convert it")
+    @DisplayName("that are a Java key store are refused with the command that converts it")
     @Tag("tools")
     void keyStore() throws Exception {
         KeyStore store = KeyStore.getInstance("JKS");
@@ -154,11 +155,10 @@ class PemTest {
         }
 
         follow(refusalOf("jks"), "jks", "p12", " -srcstorepass secret -deststorepass secret");
-        follow(refusalOf("p12"), "p12", "pem", " -passin pass:secret");
 
         assertEquals(
                 NODE.chain(),
-                CertifiedKey.read(directory.resolve("pem"), directory.resolve("pem"))
+                CertifiedKey.read(directory.resolve("p12"), directory.resolve("p12"), password("secret"))
                         .chain());
     }
 
@@ -188,6 +188,112 @@ class PemTest {
                 "has \\n in place of line ends",
                 Files.writeString(key, Files.readString(key).replace("\n", "\\n")));
         assertRefused("is empty", Files.writeString(key, ""));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @DisplayName("with a password open with it, and are refused without it or with another one:")
+    @ValueSource(
+            strings = {
+                "pkey -in key -aes256",
+                "pkey -in key -aes192",
+                "pkey -in key -des3",
+                "pkcs8 -topk8 -in key -v2 aes128 -v2prf hmacWithSHA1",
+                "pkcs8 -topk8 -in key -v2 aes128 -v2prf hmacWithSHA512",
+                "pkcs8 -topk8 -in key -v1 PBE-SHA1-3DES",
+                "ec -in key -aes256",
+                "ec -in key -des3",
+                "pkcs12 -export -in crt -inkey key",
+                "pkcs12 -export -in crt -inkey key -legacy",
+                "pkcs12 -export -in crt -inkey key -certpbe NONE"
+            })
+    @Tag("tools")
+    void encrypted(String command) throws Exception {
+        openssl(command + " -passout pass:planted -out locked");
+        Path locked = directory.resolve("locked");
+        Path certificates = command.startsWith("pkcs12") ? locked : certificate;
+
+        assertEquals(
+                NODE.chain(),
+                CertifiedKey.read(certificates, locked, password("planted\r\n")).chain());
+        assertRefused("--key-password-file", locked);
+        Optional<Path> wrong = password("planted-too");
+        String message = assertThrows(TlsFileException.class, () -> CertifiedKey.read(certificates, locked, wrong))
+                .getMessage();
+        assertTrue(message.contains("does not open with the password") && !message.contains("planted"), message);
+    }
+
+    @ParameterizedTest(name = "{1}")
+    @DisplayName("with a password that Java cannot use are refused with a command that converts them:")
+    @CsvSource({
+        "pkcs8 -topk8 -in key -scrypt, scrypt, planted",
+        "pkcs12 -export -in crt -inkey key, printable ASCII, pl\u00e4nted"
+    })
+    @Tag("tools")
+    void unsupported(String command, String problem, String secret) throws Exception {
+        Optional<Path> password = password(secret);
+        openssl(command + " -passout file:password -out locked");
+
+        String message = assertThrows(
+                        TlsFileException.class,
+                        () -> CertifiedKey.read(certificate, directory.resolve("locked"), password))
+                .getMessage();
+
+        assertTrue(message.contains(problem), message);
+        follow(message, "locked", "key", " -passin file:password -passout pass:next");
+        assertEquals(
+                NODE.chain(),
+                CertifiedKey.read(certificate, key, password("next")).chain());
+    }
+
+    @Test
+    @DisplayName("of authorities may be PKCS#12 from keytool, and one from OpenSSL is refused with its cure")
+    @Tag("tools")
+    void trustStore() throws Exception {
+        Pem.write(directory.resolve("ca"), AUTHORITY.own().chain());
+        run("keytool -importcert -noprompt -file ca -keystore trusted -storepass secret");
+        openssl("pkcs12 -export -nokeys -in ca -passout pass: -out unmarked");
+        Optional<Path> password = password("secret");
+
+        assertEquals(AUTHORITY.own().chain(), Trust.authoritiesIn(directory.resolve("trusted"), password));
+        String message = assertThrows(
+                        TlsFileException.class, () -> Trust.authoritiesIn(directory.resolve("unmarked"), password))
+                .getMessage();
+        assertTrue(message.contains("without a certificate"), message);
+        follow(message, "unmarked", "pem", " -passin pass:");
+        assertEquals(AUTHORITY.own().chain(), Trust.authoritiesIn(directory.resolve("pem"), password));
+    }
+
+    @Test
+    @DisplayName(
+            "of authorities that are PKCS#12 with a key trust its issuers, and its own certificate only without them")
+    void keyStoreAsAuthorities() throws Exception {
+        X509Certificate issuer = AUTHORITY.own().certificate();
+
+        assertEquals(List.of(issuer), authoritiesOfKeyStore(NODE.certificate(), issuer));
+        assertEquals(List.of(NODE.certificate()), authoritiesOfKeyStore(NODE.certificate()));
+    }
+
+    private List<X509Certificate> authoritiesOfKeyStore(Certificate... chain) throws Exception {
+        KeyStore store = KeyStore.getInstance("PKCS12");
+        store.load(null, null);
+        store.setKeyEntry("node", NODE.key(), "secret".toCharArray(), chain);
+        try (OutputStream out = Files.newOutputStream(directory.resolve("p12"))) {
+            store.store(out, "secret".toCharArray());
+        }
+        return Trust.authoritiesIn(directory.resolve("p12"), password("secret"));
+    }
+
+    @Test
+    @DisplayName("do not show a password that was given in place of its file")
+    void misplacedPassword() {
+        Exception refused =
+                assertThrows(TlsFileException.class, () -> KeyPassword.bytesOf(directory.resolve("planted")));
+
+        assertTrue(!refused.getMessage().contains("planted") && refused.getCause() == null, refused.getMessage());
+    }
+
+    private Optional<Path> password(String text) throws IOException {
+        return Optional.of(Files.writeString(directory.resolve("password"), text));
     }
 
     private CertifiedKey readWith(String replaced, Path file) {
