@@ -21,6 +21,8 @@ import java.util.Optional;
  * @param metrics         hears what the client does
  * @param tls             empty: plain text
  * @param credentials     empty: the client logs in with the certificate of {@code tls}, or not at all
+ * @param zone            where the client runs; see {@link #withZone}
+ * @param forwarding      whether the client connects only to the bootstrap addresses; see {@link #withForwarding}
  */
 public record ClientConfig(
         List<String> bootstrap,
@@ -30,7 +32,9 @@ public record ClientConfig(
         long readBufferBytes,
         ClientMetrics metrics,
         Optional<Tls> tls,
-        Optional<Credentials> credentials) {
+        Optional<Credentials> credentials,
+        Optional<String> zone,
+        boolean forwarding) {
     private static final long DEFAULT_READ_BUFFER_BYTES = 64 << 20;
 
     public ClientConfig {
@@ -43,6 +47,9 @@ public record ClientConfig(
         Objects.requireNonNull(metrics, "metrics");
         Objects.requireNonNull(tls, "tls");
         Objects.requireNonNull(credentials, "credentials");
+        if (zone.filter(String::isBlank).isPresent()) {
+            throw new IllegalArgumentException("zone is blank; give the node.zone of the nodes nearby, or no zone");
+        }
         requirePositive("requestTimeout", requestTimeout);
         requirePositive("initialBackoff", initialBackoff);
         requirePositive("maxBackoff", maxBackoff);
@@ -52,6 +59,29 @@ public record ClientConfig(
         requestTimeout = Durations.clamp(requestTimeout);
         initialBackoff = Durations.clamp(initialBackoff);
         maxBackoff = Durations.clamp(maxBackoff);
+    }
+
+    /** Without a zone and without forwarding. */
+    public ClientConfig(
+            List<String> bootstrap,
+            Duration requestTimeout,
+            Duration initialBackoff,
+            Duration maxBackoff,
+            long readBufferBytes,
+            ClientMetrics metrics,
+            Optional<Tls> tls,
+            Optional<Credentials> credentials) {
+        this(
+                bootstrap,
+                requestTimeout,
+                initialBackoff,
+                maxBackoff,
+                readBufferBytes,
+                metrics,
+                tls,
+                credentials,
+                Optional.empty(),
+                false);
     }
 
     /** With a read buffer of 64 MiB, and without metrics, TLS and credentials. */
@@ -97,12 +127,30 @@ public record ClientConfig(
 
     public ClientConfig withBootstrap(List<String> addresses) {
         return new ClientConfig(
-                addresses, requestTimeout, initialBackoff, maxBackoff, readBufferBytes, metrics, tls, credentials);
+                addresses,
+                requestTimeout,
+                initialBackoff,
+                maxBackoff,
+                readBufferBytes,
+                metrics,
+                tls,
+                credentials,
+                zone,
+                forwarding);
     }
 
     public ClientConfig withRequestTimeout(Duration timeout) {
         return new ClientConfig(
-                bootstrap, timeout, initialBackoff, maxBackoff, readBufferBytes, metrics, tls, credentials);
+                bootstrap,
+                timeout,
+                initialBackoff,
+                maxBackoff,
+                readBufferBytes,
+                metrics,
+                tls,
+                credentials,
+                zone,
+                forwarding);
     }
 
     /**
@@ -110,7 +158,8 @@ public record ClientConfig(
      * @param max     longest pause
      */
     public ClientConfig withBackoff(Duration initial, Duration max) {
-        return new ClientConfig(bootstrap, requestTimeout, initial, max, readBufferBytes, metrics, tls, credentials);
+        return new ClientConfig(
+                bootstrap, requestTimeout, initial, max, readBufferBytes, metrics, tls, credentials, zone, forwarding);
     }
 
     public ClientConfig withInitialBackoff(Duration pause) {
@@ -123,12 +172,30 @@ public record ClientConfig(
 
     public ClientConfig withReadBufferBytes(long bytes) {
         return new ClientConfig(
-                bootstrap, requestTimeout, initialBackoff, maxBackoff, bytes, metrics, tls, credentials);
+                bootstrap,
+                requestTimeout,
+                initialBackoff,
+                maxBackoff,
+                bytes,
+                metrics,
+                tls,
+                credentials,
+                zone,
+                forwarding);
     }
 
     public ClientConfig withMetrics(ClientMetrics listener) {
         return new ClientConfig(
-                bootstrap, requestTimeout, initialBackoff, maxBackoff, readBufferBytes, listener, tls, credentials);
+                bootstrap,
+                requestTimeout,
+                initialBackoff,
+                maxBackoff,
+                readBufferBytes,
+                listener,
+                tls,
+                credentials,
+                zone,
+                forwarding);
     }
 
     public ClientConfig withTls(Tls encryption) {
@@ -140,7 +207,9 @@ public record ClientConfig(
                 readBufferBytes,
                 metrics,
                 Optional.of(encryption),
-                credentials);
+                credentials,
+                zone,
+                forwarding);
     }
 
     /** Logs in with a password or token. That needs {@link #withTls}, too. */
@@ -153,7 +222,46 @@ public record ClientConfig(
                 readBufferBytes,
                 metrics,
                 tls,
-                Optional.of(login));
+                Optional.of(login),
+                zone,
+                forwarding);
+    }
+
+    /**
+     * Prefers the replicas on nodes with this {@code node.zone}, for all reads but those of {@link ReadConsistency#LEADER}.
+     * Other replicas serve a read if there is none in the zone, or it fails.
+     */
+    public ClientConfig withZone(String name) {
+        return new ClientConfig(
+                bootstrap,
+                requestTimeout,
+                initialBackoff,
+                maxBackoff,
+                readBufferBytes,
+                metrics,
+                tls,
+                credentials,
+                Optional.of(name),
+                forwarding);
+    }
+
+    /**
+     * With true, the client connects only to the bootstrap addresses, such as a load balancer or a port-forward. The
+     * node that answers there passes each call on to the right node. All guarantees stay the same; a call may take one
+     * hop more.
+     */
+    public ClientConfig withForwarding(boolean on) {
+        return new ClientConfig(
+                bootstrap,
+                requestTimeout,
+                initialBackoff,
+                maxBackoff,
+                readBufferBytes,
+                metrics,
+                tls,
+                credentials,
+                zone,
+                on);
     }
 
     /**

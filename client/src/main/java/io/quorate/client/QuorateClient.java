@@ -80,7 +80,7 @@ public final class QuorateClient implements AutoCloseable {
         admin = new BlockingAdmin(loop, asyncAdmin);
         groups = new GroupAdmin(cluster);
         readers = new ReaderScope(cluster, new ReadMemory(config.readBufferBytes()), ConcurrentHashMap.newKeySet());
-        consumers = new OpenConsumers(readers, admin);
+        consumers = new OpenConsumers(readers, admin, topic -> producer(topic, ProducerConfig.DEFAULT));
     }
 
     /**
@@ -115,6 +115,11 @@ public final class QuorateClient implements AutoCloseable {
     public Groups groups() {
         checkOpen();
         return groups;
+    }
+
+    /** Everything that this client has written and read, for {@link ReadConsistency#SESSION}. Also after the close. */
+    public Session session() {
+        return cluster.session();
     }
 
     /** Manages users, tokens, rights and quotas. */
@@ -294,6 +299,7 @@ public final class QuorateClient implements AutoCloseable {
      */
     public void close(Duration timeout) {
         loop.checkNotCurrent();
+        cluster.onClosing();
         if (closed.getAndSet(true)) {
             return;
         }

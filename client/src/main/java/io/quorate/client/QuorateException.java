@@ -65,6 +65,7 @@ public final class QuorateException extends RuntimeException {
         UNAUTHENTICATED,
         PERMISSION_DENIED,
         QUOTA_EXCEEDED,
+        INVALID_SESSION,
         /** The client and the nodes disagree about TLS, or about a certificate. The message names the cure. */
         TLS_FAILED,
         /**

@@ -13,5 +13,18 @@ public enum ReadConsistency {
     ANY_REPLICA,
 
     /** Any replica answers at once from its own state, even without a leader. It may lag behind, without a limit. */
-    LOCAL
+    LOCAL,
+
+    /**
+     * Any replica answers, with at least everything that this client has written or read: see {@link Session}. A
+     * replica that has that much answers at once, even without a leader. Any other one catches up first.
+     */
+    SESSION,
+
+    /**
+     * As {@link #SESSION}, and the answer also covers all records that were acknowledged more than
+     * {@link ReaderConfig#maxStaleness()} before the request. A read that follows leaves a replica that falls further
+     * behind, and fails if no replica can prove the bound within the request timeout.
+     */
+    BOUNDED
 }

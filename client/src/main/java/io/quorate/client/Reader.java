@@ -3,6 +3,7 @@ package io.quorate.client;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Reads one partition in offset order, each record once, also across changes of leader. To be used by one thread at a
@@ -25,6 +26,16 @@ public interface Reader extends AutoCloseable {
 
     /** The offset of the next record that {@link #poll} returns. */
     long position();
+
+    /**
+     * Says how fresh the node's last answer was. The read covers every record that was acknowledged more than this long
+     * before it reached the node. If it follows: before the node made that answer.
+     *
+     * @return empty before the first answer, or if the replica could prove no bound
+     */
+    default Optional<Duration> staleness() {
+        return Optional.empty();
+    }
 
     /** Closes the reader. Any thread may do so: a waiting {@link #poll} then throws IllegalStateException. */
     @Override

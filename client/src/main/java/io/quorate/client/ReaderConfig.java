@@ -2,6 +2,8 @@
 package io.quorate.client;
 
 import io.quorate.client.internal.net.Durations;
+import io.quorate.wire.session.SessionToken;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.OptionalInt;
@@ -17,6 +19,8 @@ import java.util.OptionalLong;
  * @param consistency   which replicas may answer, and how current the answer is
  * @param preferredNode if several replicas may answer, the one on this node is asked first; without it, readers spread
  *                      over the replicas. A read that had to move to another node stays there as long as it can
+ * @param maxStaleness  the bound of {@link ReadConsistency#BOUNDED}, one second by default; other levels ignore it
+ * @param sessionToken  empty, or a token that this read covers besides the client's own session
  */
 public record ReaderConfig(
         Position position,
@@ -24,7 +28,14 @@ public record ReaderConfig(
         long limit,
         boolean follow,
         ReadConsistency consistency,
-        OptionalInt preferredNode) {
+        OptionalInt preferredNode,
+        Duration maxStaleness,
+        String sessionToken) {
+    private static final Duration DEFAULT_MAX_STALENESS = Duration.ofSeconds(1);
+
+    /** Nodes refuse a lower bound for a read that follows. */
+    private static final Duration MIN_FOLLOWING_STALENESS = Duration.ofMillis(100);
+
     /** Where to begin. */
     public sealed interface Position {
         /** At the first offset that is still kept. */
@@ -83,8 +94,32 @@ public record ReaderConfig(
         }
         if (preferredNode.isPresent() && consistency == ReadConsistency.LEADER) {
             throw new IllegalArgumentException("node " + preferredNode.getAsInt()
-                    + " is preferred, but only the leader may answer; choose ANY_REPLICA or LOCAL");
+                    + " is preferred, but only the leader may answer; choose another consistency");
         }
+        Duration least = follow && consistency == ReadConsistency.BOUNDED ? MIN_FOLLOWING_STALENESS : Duration.ZERO;
+        if (Objects.requireNonNull(maxStaleness, "maxStaleness").compareTo(least) < 0) {
+            throw new IllegalArgumentException("maxStaleness is " + maxStaleness
+                    + "; it may not be negative, and a read that follows needs at least "
+                    + Durations.millis(MIN_FOLLOWING_STALENESS) + " ms");
+        }
+        if (!Objects.requireNonNull(sessionToken, "sessionToken").isEmpty()) {
+            if (consistency == ReadConsistency.LOCAL) {
+                throw new IllegalArgumentException("a LOCAL read cannot cover a session token; choose SESSION");
+            }
+            // Joined tokens become one, which leaves room for the client's own in a request.
+            sessionToken = SessionToken.parse(sessionToken).text();
+        }
+    }
+
+    /** Takes the default bound, and no token. */
+    public ReaderConfig(
+            Position position,
+            OptionalLong untilOffset,
+            long limit,
+            boolean follow,
+            ReadConsistency consistency,
+            OptionalInt preferredNode) {
+        this(position, untilOffset, limit, follow, consistency, preferredNode, DEFAULT_MAX_STALENESS, "");
     }
 
     /** Reads from the leader. */
@@ -99,33 +134,64 @@ public record ReaderConfig(
 
     /** The same read with another consistency, and no preferred node. */
     public ReaderConfig with(ReadConsistency other) {
-        return new ReaderConfig(position, untilOffset, limit, follow, other, OptionalInt.empty());
+        return new ReaderConfig(
+                position, untilOffset, limit, follow, other, OptionalInt.empty(), maxStaleness, sessionToken);
     }
 
     /** The same read, from the replica on this node if it can answer. */
     public ReaderConfig preferring(int nodeId) {
-        return new ReaderConfig(position, untilOffset, limit, follow, consistency, OptionalInt.of(nodeId));
+        return new ReaderConfig(
+                position, untilOffset, limit, follow, consistency, OptionalInt.of(nodeId), maxStaleness, sessionToken);
     }
 
     public ReaderConfig withPosition(Position start) {
-        return new ReaderConfig(start, untilOffset, limit, follow, consistency, preferredNode);
+        return new ReaderConfig(
+                start, untilOffset, limit, follow, consistency, preferredNode, maxStaleness, sessionToken);
     }
 
     public ReaderConfig withUntilOffset(long offset) {
-        return new ReaderConfig(position, OptionalLong.of(offset), limit, follow, consistency, preferredNode);
+        return new ReaderConfig(
+                position,
+                OptionalLong.of(offset),
+                limit,
+                follow,
+                consistency,
+                preferredNode,
+                maxStaleness,
+                sessionToken);
     }
 
     public ReaderConfig withLimit(long records) {
-        return new ReaderConfig(position, untilOffset, records, follow, consistency, preferredNode);
+        return new ReaderConfig(
+                position, untilOffset, records, follow, consistency, preferredNode, maxStaleness, sessionToken);
     }
 
     public ReaderConfig withFollow(boolean waits) {
-        return new ReaderConfig(position, untilOffset, limit, waits, consistency, preferredNode);
+        return new ReaderConfig(
+                position, untilOffset, limit, waits, consistency, preferredNode, maxStaleness, sessionToken);
     }
 
     /** As {@link #with(ReadConsistency)}. */
     public ReaderConfig withConsistency(ReadConsistency other) {
         return with(other);
+    }
+
+    /** The same read with {@link ReadConsistency#BOUNDED}: at most this far behind, in whole milliseconds. */
+    public ReaderConfig withMaxStaleness(Duration bound) {
+        return new ReaderConfig(
+                position, untilOffset, limit, follow, ReadConsistency.BOUNDED, preferredNode, bound, sessionToken);
+    }
+
+    /**
+     * The same read, which also covers everything that another session had written or read. Its consistency becomes
+     * {@link ReadConsistency#SESSION}, unless it is BOUNDED. The token does not enter the client's {@link Session}, so
+     * one that is made up fails only this read.
+     *
+     * @throws IllegalArgumentException if the token is damaged
+     */
+    public ReaderConfig withSessionToken(String token) {
+        ReadConsistency level = consistency == ReadConsistency.BOUNDED ? consistency : ReadConsistency.SESSION;
+        return new ReaderConfig(position, untilOffset, limit, follow, level, preferredNode, maxStaleness, token);
     }
 
     /** As {@link #preferring}. */

@@ -15,6 +15,7 @@ final class SecurityVariables {
     private static final String SERVER_NAME = "QUORATE_SERVER_NAME";
     private static final String CERT_FILE = "QUORATE_CERT_FILE";
     private static final String KEY_FILE = "QUORATE_KEY_FILE";
+    private static final String KEY_PASSWORD_FILE = "QUORATE_KEY_PASSWORD_FILE";
     private static final String USER = "QUORATE_USER";
     private static final String PASSWORD = "QUORATE_PASSWORD";
     private static final String PASSWORD_FILE = "QUORATE_PASSWORD_FILE";
@@ -33,7 +34,8 @@ final class SecurityVariables {
         Tls tls = new Tls(
                 file(CA_FILE).or(before::caFile),
                 identity().or(before::identity),
-                text(SERVER_NAME).or(before::serverName));
+                text(SERVER_NAME).or(before::serverName),
+                file(KEY_PASSWORD_FILE).or(before::keyPasswordFile));
         boolean encrypted = asksForTls() || credentials.isPresent() || !tls.equals(before);
         ClientConfig result = encrypted ? config.withTls(tls) : config;
         return credentials.map(result::withCredentials).orElse(result);

@@ -11,16 +11,21 @@ import java.util.Optional;
  * How a client encrypts its connections, and which nodes it trusts. The certificate of every node is verified, with its
  * host name. That cannot be switched off, and the client never falls back to plain text.
  *
- * <p>All files are PEM. The client looks at them every second, and uses changed ones for its next calls.
+ * <p>The files are PEM or PKCS#12. The client looks at them every second, and uses changed ones for its next calls.
  *
  * @param caFile     the authorities that sign the certificates of the nodes; empty: those that the JVM trusts
  * @param identity   the certificate with which the client logs in, if any
  * @param serverName the name that the certificates of all nodes must have; empty: the host of each node's address
+ * @param keyPasswordFile has the password of an encrypted key, and of the files that are PKCS#12
  */
-public record Tls(Optional<Path> caFile, Optional<Identity> identity, Optional<String> serverName) {
+public record Tls(
+        Optional<Path> caFile,
+        Optional<Identity> identity,
+        Optional<String> serverName,
+        Optional<Path> keyPasswordFile) {
     /**
      * @param certFile the certificate, followed by any intermediate ones
-     * @param keyFile  its private key, without a passphrase
+     * @param keyFile  its private key; it may be the same file
      */
     public record Identity(Path certFile, Path keyFile) {
         public Identity {
@@ -32,7 +37,13 @@ public record Tls(Optional<Path> caFile, Optional<Identity> identity, Optional<S
     public Tls {
         requireNonNull(caFile, "caFile");
         requireNonNull(identity, "identity");
+        requireNonNull(keyPasswordFile, "keyPasswordFile");
         serverName = serverName.map(name -> HostAndPort.parse(name).host());
+    }
+
+    /** For files that need no password. */
+    public Tls(Optional<Path> caFile, Optional<Identity> identity, Optional<String> serverName) {
+        this(caFile, identity, serverName, Optional.empty());
     }
 
     /** Trusts only the authorities in this file. */
@@ -47,11 +58,16 @@ public record Tls(Optional<Path> caFile, Optional<Identity> identity, Optional<S
 
     /** Logs in with a certificate. A node prefers {@link Credentials} if the client has both. */
     public Tls withCertificate(Path certFile, Path keyFile) {
-        return new Tls(caFile, Optional.of(new Identity(certFile, keyFile)), serverName);
+        return new Tls(caFile, Optional.of(new Identity(certFile, keyFile)), serverName, keyPasswordFile);
+    }
+
+    /** Opens an encrypted key, and the files that are PKCS#12, with the one line of this file. */
+    public Tls withKeyPasswordFile(Path file) {
+        return new Tls(caFile, identity, serverName, Optional.of(file));
     }
 
     /** For nodes behind a tunnel, whose certificates do not have the address that the client uses. */
     public Tls withServerName(String name) {
-        return new Tls(caFile, identity, Optional.of(name));
+        return new Tls(caFile, identity, Optional.of(name), keyPasswordFile);
     }
 }

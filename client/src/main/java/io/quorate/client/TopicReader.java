@@ -4,6 +4,7 @@ package io.quorate.client;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Reads several partitions of a topic. Each partition is read in offset order, each record once, also across changes of
@@ -30,6 +31,11 @@ public interface TopicReader extends AutoCloseable {
 
     /** By partition: the offset of the next record that {@link #poll} returns. */
     Map<Integer, Long> positions();
+
+    /** The highest {@link Reader#staleness()} of the partitions; empty if one of them has none. */
+    default Optional<Duration> staleness() {
+        return Optional.empty();
+    }
 
     /** Closes the reader. Any thread may do so: a waiting {@link #poll} then throws IllegalStateException. */
     @Override

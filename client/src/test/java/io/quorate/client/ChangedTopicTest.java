@@ -10,7 +10,7 @@ import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.fake.FakeCluster;
 import io.quorate.client.fake.FakeCluster.Step;
 import io.quorate.client.internal.producer.BatchingProducer;
-import io.quorate.client.internal.producer.Partitioner;
+import io.quorate.wire.Partitioner;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

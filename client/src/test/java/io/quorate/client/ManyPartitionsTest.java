@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.fake.FakeCluster;
 import io.quorate.client.fake.FakeCluster.Step;
-import io.quorate.client.internal.producer.Partitioner;
+import io.quorate.wire.Partitioner;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

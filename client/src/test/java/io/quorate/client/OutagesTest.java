@@ -58,6 +58,7 @@ class OutagesTest extends ProducerFixture {
 
         assertEquals("NOT_LEADER", error.reason());
         assertTrue(error.getMessage().contains("client.advertise"), error.getMessage());
+        assertTrue(error.getMessage().contains("withForwarding"), error.getMessage());
         assertEquals(nowhere, error.metadata().get("unreachable_addresses"));
     }
 

@@ -10,6 +10,7 @@ import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.fake.FakeCluster;
 import io.quorate.client.fake.FakeNode;
 import io.quorate.v1.Consistency;
+import io.quorate.wire.session.SessionToken;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -68,6 +69,8 @@ class ReplicaReadTest extends ReaderFixture {
     @CsvSource({
         "LEADER, CONSISTENCY_LEADER",
         "ANY_REPLICA, CONSISTENCY_LINEARIZABLE_ANY_REPLICA",
+        "BOUNDED, CONSISTENCY_BOUNDED",
+        "SESSION, CONSISTENCY_SESSION",
         "LOCAL, CONSISTENCY_LOCAL"
     })
     @DisplayName("asks for the consistency that was chosen")
@@ -77,6 +80,30 @@ class ReplicaReadTest extends ReaderFixture {
         assertEquals(numbers(0, 2), readAll(ReaderConfig.fromStart().with(chosen)));
 
         assertEquals(List.of(onTheWire), cluster.consistencies);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SESSION", "BOUNDED"})
+    @DisplayName("asks a node of an older release for a linearizable answer instead")
+    void olderRelease(ReadConsistency chosen) {
+        appendNumbers(1, 2);
+        cluster.nodes.forEach(node -> node.knowsSessions = false);
+
+        assertEquals(numbers(0, 2), readAll(ReaderConfig.fromStart().with(chosen)));
+
+        assertEquals(Consistency.CONSISTENCY_LINEARIZABLE_ANY_REPLICA, cluster.consistencies.get(1));
+    }
+
+    @Test
+    @DisplayName("that follows within a bound fails by name at a node of an older release")
+    void boundAtOlderRelease() {
+        cluster.nodes.forEach(node -> node.knowsSessions = false);
+
+        try (Reader reader = reader(FOLLOW.withMaxStaleness(Duration.ofSeconds(1)))) {
+            QuorateException refused = assertThrows(QuorateException.class, () -> reader.poll(PATIENCE));
+
+            assertEquals(QuorateException.Kind.FEATURE_NOT_ENABLED, refused.kind());
+        }
     }
 
     @Test
@@ -107,6 +134,40 @@ class ReplicaReadTest extends ReaderFixture {
         assertEquals(numbers(0, 4), readAll(ALL.preferring(3)));
 
         assertTrue(!readFrom().contains("3"), () -> readFrom().toString());
+    }
+
+    private void connectFrom(String zone) {
+        client.close();
+        client = QuorateClient.connect(
+                ClientConfig.of(cluster.uri()).withZone(zone).withRequestTimeout(PATIENCE));
+    }
+
+    @Test
+    @DisplayName("reads in the zone of its client, unless it prefers a node")
+    void ownZone() {
+        appendNumbers(2, 2);
+        connectFrom("zone-2");
+
+        for (int i = 0; i < 12; i++) {
+            assertEquals(numbers(0, 4), readAll(ALL));
+        }
+        assertEquals(Set.of("2"), readFrom());
+
+        assertEquals(numbers(0, 4), readAll(ALL.preferring(3)));
+        assertEquals(Set.of("2", "3"), readFrom());
+    }
+
+    @Test
+    @DisplayName("goes on in another zone when the replica in its own breaks off")
+    void otherZone() {
+        appendNumbers(6, 2);
+        cluster.node(2).breakReadAfterBatches = 2;
+        connectFrom("zone-2");
+
+        assertEquals(numbers(0, 12), readAll(ALL));
+
+        assertTrue(readFrom().contains("2") && readFrom().size() > 1, () -> readFrom()
+                .toString());
     }
 
     @Test
@@ -184,6 +245,21 @@ class ReplicaReadTest extends ReaderFixture {
         try (Reader reader = reader(OFFSET_0)) {
             assertEquals("TRIMMED", refusal(reader).reason());
         }
+    }
+
+    @Test
+    @DisplayName("keeps in its session a trim of which only a refusal has told it")
+    void trimInSession() {
+        Map<String, String> details = Map.of("low_watermark", "4");
+        cluster.nodes.forEach(node ->
+                node.readRefusal = Optional.of(FakeCluster.refusal(Status.Code.OUT_OF_RANGE, "TRIMMED", "", details)));
+
+        try (Reader reader = reader(OFFSET_0)) {
+            refusal(reader);
+        }
+
+        SessionToken token = SessionToken.parse(client.session().token());
+        assertEquals(Optional.of(4L), token.seen(token.newestGroupId()).map(SessionToken.Seen::lowWatermark));
     }
 
     @Test

@@ -60,6 +60,11 @@ public record ConsumedRecord(
         return received.headers();
     }
 
+    /** The value of the last header with this name. */
+    public Optional<byte[]> header(String name) {
+        return received.header(name);
+    }
+
     /** The time that the producer gave the record, in ms since 1970. */
     public long timestampMillis() {
         return received.timestampMillis();

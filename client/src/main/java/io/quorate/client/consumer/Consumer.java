@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 
 /**
  * Reads many partitions of one or more topics, and waits for new records. Each partition is delivered in offset order,
@@ -23,6 +24,13 @@ public interface Consumer extends AutoCloseable {
         void handle(T delivered) throws E;
     }
 
+    /** Processes one record, and sends others. */
+    @FunctionalInterface
+    interface ProducingHandler<E extends Exception> {
+        /** Returns the future of {@code send}; {@code CompletableFuture.allOf} makes one of several, or of none. */
+        CompletionStage<?> handle(ConsumedRecord record) throws E;
+    }
+
     /**
      * Returns the next records of one partition; the partitions take turns. Returns none if {@code timeout} has passed
      * or the consumer was stopped. The records of the previous call count as processed from now on.
@@ -35,13 +43,32 @@ public interface Consumer extends AutoCloseable {
     /**
      * Calls the handler for each record, on this thread, until {@link #stop} or {@link #close}. A record counts as
      * processed when the handler returns. If the handler throws, so does this method, and the record comes again.
+     *
+     * <p>{@link ConsumerConfig#withFailurePolicy} retries a record, and gives it up. {@link ConsumerConfig#withParallelism}
+     * calls the handler on several threads. With either, commits cover only the records before the first unfinished one.
      */
     <E extends Exception> void run(Handler<ConsumedRecord, E> handler) throws E;
 
-    /** As {@link #run}, with the records of one {@link #poll} at a time. */
+    /**
+     * As {@link #run}, but a record counts as processed only when the future that the handler returns is complete. The
+     * handler gets the next records meanwhile, also those of the same key.
+     *
+     * <p>If the future fails, so does this method, and the record comes again. Only if a produced record is refused for
+     * its own content (RECORD_TOO_LARGE, INVALID_ARGUMENT) does a {@link FailurePolicy} give the record up, without a
+     * retry.
+     */
+    default <E extends Exception> void runProducing(ProducingHandler<E> handler) throws E {
+        this.<E>run(record -> handler.handle(record).toCompletableFuture().join());
+    }
+
+    /**
+     * As {@link #run}, with the records of one {@link #poll} at a time.
+     *
+     * @throws IllegalStateException if the consumer has a failure policy, or a parallelism above 1
+     */
     <E extends Exception> void runBatches(Handler<List<ConsumedRecord>, E> handler) throws E;
 
-    /** Ends delivery for good, without waiting: {@link #run} returns after the present record. Commits still work. */
+    /** Ends delivery for good, without waiting: {@link #run} returns after the present records. Commits still work. */
     void stop();
 
     /** The partitions that this consumer has now. */
@@ -55,6 +82,7 @@ public interface Consumer extends AutoCloseable {
 
     /**
      * Goes on at another position. The offset of earliest, latest or a time is looked up after this method returns.
+     * While a run has unfinished records in the partition, the seek waits for all up to the last one that was started.
      *
      * @throws IllegalArgumentException if the partition is not assigned
      */

@@ -4,6 +4,7 @@ package io.quorate.client.consumer;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.client.ReadConsistency;
+import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
 import java.time.Duration;
 import java.util.Optional;
@@ -21,11 +22,14 @@ public final class ConsumerConfig {
 
     public static final ConsumerConfig DEFAULT = new ConsumerConfig(new Values());
 
+    private static final int MAX_PARALLELISM = 4_096;
+
     /** Changed only before a configuration holds them. */
     private static final class Values {
         private Position start = Position.earliest();
         private Optional<CheckpointSource> checkpoints = Optional.empty();
         private ReadConsistency consistency = ReadConsistency.LEADER;
+        private Duration maxStaleness = ReaderConfig.fromStart().maxStaleness();
         private OptionalInt preferredNode = OptionalInt.empty();
         private int maxPollRecords = 500;
         private Gap.Handler gapHandler = gap -> {
@@ -37,12 +41,15 @@ public final class ConsumerConfig {
         private Duration sessionTimeout = Duration.ofSeconds(10);
         private Duration processingTimeout = Duration.ofMinutes(5);
         private Optional<String> instanceId = Optional.empty();
+        private Optional<FailurePolicy> failurePolicy = Optional.empty();
+        private int parallelism = 1;
 
         private Values copy() {
             Values copy = new Values();
             copy.start = start;
             copy.checkpoints = checkpoints;
             copy.consistency = consistency;
+            copy.maxStaleness = maxStaleness;
             copy.preferredNode = preferredNode;
             copy.maxPollRecords = maxPollRecords;
             copy.gapHandler = gapHandler;
@@ -52,6 +59,8 @@ public final class ConsumerConfig {
             copy.sessionTimeout = sessionTimeout;
             copy.processingTimeout = processingTimeout;
             copy.instanceId = instanceId;
+            copy.failurePolicy = failurePolicy;
+            copy.parallelism = parallelism;
             return copy;
         }
     }
@@ -83,6 +92,16 @@ public final class ConsumerConfig {
     /** Which replicas may answer. Default: only the leader. */
     public ConsumerConfig withConsistency(ReadConsistency consistency) {
         return with(copy -> copy.consistency = requireNonNull(consistency, "consistency"));
+    }
+
+    /** Reads with {@link ReadConsistency#BOUNDED}, from replicas that are at most this far behind: 100 ms or more. */
+    public ConsumerConfig withMaxStaleness(Duration bound) {
+        // A consumer's reads follow, so they have the same limits.
+        Duration checked = ReaderConfig.fromStart()
+                .withFollow(true)
+                .withMaxStaleness(bound)
+                .maxStaleness();
+        return withConsistency(ReadConsistency.BOUNDED).with(copy -> copy.maxStaleness = checked);
     }
 
     /** The node to read from if it can answer. It needs a consistency other than LEADER. */
@@ -140,6 +159,27 @@ public final class ConsumerConfig {
         return with(copy -> copy.instanceId = Optional.of(instanceId));
     }
 
+    /**
+     * Says what {@link Consumer#run} and {@link Consumer#runProducing} do when the handler throws. Default: they throw
+     * the exception at once.
+     */
+    public ConsumerConfig withFailurePolicy(FailurePolicy failurePolicy) {
+        return with(copy -> copy.failurePolicy = Optional.of(failurePolicy));
+    }
+
+    /**
+     * How many threads call the handler of {@link Consumer#run} or {@link Consumer#runProducing}. The records of one key
+     * in one partition are handled one after the other, in order; records without a key in any order. Default: 1, which
+     * handles each partition in order on the calling thread.
+     */
+    public ConsumerConfig withParallelism(int parallelism) {
+        if (parallelism > MAX_PARALLELISM) {
+            throw new IllegalArgumentException("parallelism is " + parallelism + "; it must be at most "
+                    + MAX_PARALLELISM + ", since each handler takes a thread. Start further members instead");
+        }
+        return with(copy -> copy.parallelism = positive("parallelism", parallelism));
+    }
+
     public Position start() {
         return values.start;
     }
@@ -150,6 +190,10 @@ public final class ConsumerConfig {
 
     public ReadConsistency consistency() {
         return values.consistency;
+    }
+
+    public Duration maxStaleness() {
+        return values.maxStaleness;
     }
 
     public OptionalInt preferredNode() {
@@ -186,6 +230,14 @@ public final class ConsumerConfig {
 
     public Optional<String> instanceId() {
         return values.instanceId;
+    }
+
+    public Optional<FailurePolicy> failurePolicy() {
+        return values.failurePolicy;
+    }
+
+    public int parallelism() {
+        return values.parallelism;
     }
 
     private ConsumerConfig with(java.util.function.Consumer<Values> change) {

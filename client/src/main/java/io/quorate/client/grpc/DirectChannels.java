@@ -7,9 +7,9 @@ import io.grpc.Status;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Outcome;
+import io.quorate.client.internal.net.Address;
 import io.quorate.client.internal.net.Dialer;
 import io.quorate.client.internal.net.Failure;
-import io.quorate.client.internal.net.HostAndPort;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,7 +17,8 @@ import java.util.Map;
 
 /**
  * Channels to single nodes, with the TLS and credentials of a client, but without its routing and retries. A node
- * answers calls on them itself, and does not pass them on to a leader. Not thread-safe.
+ * answers calls on them itself, and passes one on to a leader only if its header {@code quorate-forward} asks for that.
+ * Not thread-safe.
  */
 public final class DirectChannels implements AutoCloseable {
     private final Dialer dialer;
@@ -31,7 +32,18 @@ public final class DirectChannels implements AutoCloseable {
         this.certificates = dialer.certificates();
     }
 
-    /** The channel to a host:port. Ask again for each call, since renewed certificates need a new channel. */
+    /**
+     * The address under which {@link #to} reaches a node. It is the advertised one, unless the configuration
+     * {@linkplain ClientConfig#withForwarding lets nodes forward}.
+     */
+    public String addressOf(int nodeId, String advertised) {
+        return dialer.addressOf(nodeId, advertised);
+    }
+
+    /**
+     * The channel to a host:port, or to a result of {@link #addressOf}. Ask again for each call, since renewed
+     * certificates need a new channel.
+     */
     public Channel to(String address) {
         Object present = dialer.certificates();
         if (!present.equals(certificates)) {
@@ -40,8 +52,8 @@ public final class DirectChannels implements AutoCloseable {
             channels.values().forEach(channel -> superseded.add(channel.shutdown()));
             channels.clear();
         }
-        return channels.computeIfAbsent(address, text -> dialer.to(HostAndPort.parse(text), Runnable::run)
-                .build());
+        return channels.computeIfAbsent(
+                address, text -> dialer.to(Address.parse(text), Runnable::run).build());
     }
 
     /**

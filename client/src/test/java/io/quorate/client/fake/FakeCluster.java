@@ -100,6 +100,10 @@ public final class FakeCluster implements AutoCloseable {
     public final Set<String> forwarding = new HashSet<>();
 
     public int metadataLeader = 1;
+    /** The time that the nodes name as the cluster's, in ms since 1970; 0 if they name none. */
+    public long nowMillis;
+    /** The append time of all batches. */
+    public long appendTimeMillis;
     /** Nodes refuse larger batches. The limit that they advertise is that of the cluster. */
     public int maxBatchBytes = 1 << 20;
 
@@ -325,7 +329,11 @@ public final class FakeCluster implements AutoCloseable {
             response.addNodes(Node.newBuilder()
                     .setNodeId(node.id)
                     .setClientAddress(node.advertisedAddress())
+                    .setZone("zone-" + node.id)
                     .setState(NodeState.NODE_STATE_UP));
+        }
+        if (nowMillis != 0) {
+            response.getClockBuilder().setNowMs(nowMillis);
         }
         if (node(nodeId).diskFull) {
             response.getDiskBuilder().setSpace(DiskSpace.DISK_SPACE_FULL);

@@ -95,6 +95,8 @@ public final class FakeNode {
     public boolean losesAnswers;
     /** The high-water mark of this node, if it lags behind. Reads that follow then get no new records. */
     public long laggingTail = -1;
+    /** False: like older releases, it refuses the consistencies that come with a session token. */
+    public boolean knowsSessions = true;
     /** The first offset of this node's replica, if it differs from the log's. */
     public long ownLowWatermark = -1;
     /** The refusal of all reads, if there is one. */
@@ -207,6 +209,10 @@ public final class FakeNode {
 
     /** The refusal of a read by this node; empty if it answers. */
     private Optional<StatusRuntimeException> whyNotRead(Log log, Consistency consistency, long groupId) {
+        if (!knowsSessions && consistency.getNumber() >= Consistency.CONSISTENCY_SESSION_VALUE) {
+            return Optional.of(FakeCluster.refusal(
+                    Status.Code.INVALID_ARGUMENT, "INVALID_ARGUMENT", "unknown", Map.of("field", "consistency")));
+        }
         Optional<StatusRuntimeException> wrong =
                 FakeCluster.wrongGroup(log, groupId).or(() -> readRefusal);
         boolean mayAnswer = isLeaders(consistency) ? log.leaderId == id : log.replicas.contains(id);
@@ -482,6 +488,7 @@ public final class FakeNode {
             return ReadBatch.newBuilder()
                     .setBaseOffset(batch.baseOffset())
                     .setGeneration(batch.generation())
+                    .setAppendTimeMs(cluster.appendTimeMillis)
                     .setBatch(batch.baseOffset() >= damagedFrom ? damage(batch.bytes()) : batch.bytes())
                     .build();
         }

@@ -16,13 +16,13 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Kind;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.TopicOptions;
+import io.quorate.client.internal.net.Address;
 import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.HostAndPort;
 import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.PartitionOffsets;
-import io.quorate.client.internal.route.PartitionRequest;
 import io.quorate.client.internal.route.ReadSource;
 import io.quorate.v1.AddNode;
 import io.quorate.v1.AlterTopicRequest;
@@ -35,7 +35,6 @@ import io.quorate.v1.DeleteTopicResponse;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeTopicRequest;
 import io.quorate.v1.ListTopicsRequest;
-import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.MovePartition;
 import io.quorate.v1.ReadmitNode;
 import io.quorate.v1.Rebalance;
@@ -45,7 +44,6 @@ import io.quorate.v1.Setting;
 import io.quorate.v1.Topic;
 import io.quorate.v1.TopicConfig;
 import io.quorate.v1.TopicServiceGrpc;
-import io.quorate.v1.TrimRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -257,14 +255,7 @@ public final class ClusterAdmin implements AsyncAdmin {
     @Override
     public CompletableFuture<TailInfo> trim(String topic, int partition, long offset) {
         requireNotNegative("offset", offset);
-        return PartitionRequest.change(
-                        cluster, topic, partition, LogServiceGrpc.getTrimMethod(), groupId -> TrimRequest.newBuilder()
-                                .setTopic(topic)
-                                .setPartition(partition)
-                                .setGroupId(groupId)
-                                .setBeforeOffset(offset)
-                                .build())
-                .thenApply(AdminAnswers::tail);
+        return PartitionOffsets.trim(cluster, topic, partition, offset).thenApply(AdminAnswers::tail);
     }
 
     @Override
@@ -375,7 +366,7 @@ public final class ClusterAdmin implements AsyncAdmin {
 
     @Override
     public CompletableFuture<ClusterInfo> describeCluster(String address) {
-        return NodeSurvey.ask(cluster, HostAndPort.parse(address)).thenApply(answer -> answer.view()
+        return NodeSurvey.ask(cluster, Address.parse(address)).thenApply(answer -> answer.view()
                 .orElseThrow(() -> answer.error().orElseThrow()));
     }
 

@@ -85,6 +85,7 @@ final class MetadataRoute implements Call.Route {
     }
 
     private void describe(Call<?, ?> call, NodeConnection node, long attemptNanos) {
+        long askedNanos = cluster.loop().nanoTime();
         node.unary(
                 call.tasks(),
                 ClusterServiceGrpc.getDescribeClusterMethod(),
@@ -96,7 +97,7 @@ final class MetadataRoute implements Call.Route {
                 new NodeConnection.Answer<DescribeClusterResponse>() {
                     @Override
                     public void onAnswer(DescribeClusterResponse response) {
-                        cluster.merge(response, node);
+                        cluster.merge(response, node, askedNanos);
                         if (descriptionsUnderWay > 0) {
                             // The first answer is enough.
                             descriptionsUnderWay = 0;

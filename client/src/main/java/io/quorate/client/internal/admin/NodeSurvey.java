@@ -4,9 +4,9 @@ package io.quorate.client.internal.admin;
 import io.quorate.client.Admin.NodeAnswer;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Outcome;
+import io.quorate.client.internal.net.Address;
 import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.Failure;
-import io.quorate.client.internal.net.HostAndPort;
 import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.client.internal.net.NodeConnection;
 import io.quorate.client.internal.route.Cluster;
@@ -46,7 +46,7 @@ final class NodeSurvey {
     }
 
     /** Asks one node. Any thread. */
-    static CompletableFuture<NodeAnswer> ask(Cluster cluster, HostAndPort address) {
+    static CompletableFuture<NodeAnswer> ask(Cluster cluster, Address address) {
         CompletableFuture<NodeAnswer> answer = cluster.loop().newFuture();
         LoopTasks tasks = new LoopTasks(cluster.loop(), answer::completeExceptionally);
         tasks.execute(() -> describe(
@@ -62,6 +62,7 @@ final class NodeSurvey {
             Cluster cluster, LoopTasks tasks, NodeConnection node, Duration limit, Consumer<NodeAnswer> taker) {
         long timeout = Math.min(
                 Durations.nanos(limit), Durations.nanos(cluster.config().requestTimeout()));
+        long askedNanos = cluster.loop().nanoTime();
         node.unary(
                 tasks,
                 ClusterServiceGrpc.getDescribeClusterMethod(),
@@ -70,7 +71,7 @@ final class NodeSurvey {
                 new NodeConnection.Answer<DescribeClusterResponse>() {
                     @Override
                     public void onAnswer(DescribeClusterResponse response) {
-                        cluster.merge(response, node);
+                        cluster.merge(response, node, askedNanos);
                         taker.accept(new NodeAnswer(
                                 response.getNodeId(),
                                 node.address(),

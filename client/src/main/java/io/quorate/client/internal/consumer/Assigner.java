@@ -2,12 +2,18 @@
 package io.quorate.client.internal.consumer;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Decides which partitions a consumer has, and posts that to its {@link Inbox}. Any thread may call. */
 public interface Assigner {
     /** Begins to grant claims. The future fails if that is not possible. */
     CompletableFuture<Void> start();
+
+    /** The consumer group that grants the claims. */
+    default Optional<String> group() {
+        return Optional.empty();
+    }
 
     /** The consumer asks for records, and is done with all earlier ones. Returns whether it may deliver any. */
     default boolean onPoll() {

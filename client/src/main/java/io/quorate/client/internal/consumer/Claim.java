@@ -159,6 +159,12 @@ public final class Claim {
         freshness.reach(processed);
     }
 
+    /** All records before this offset are finished. Later ones may be under way, and no commit must cover them. */
+    synchronized void onFinished(long nextOffset) {
+        delivered = nextOffset;
+        onProcessed();
+    }
+
     synchronized void onReport(long highWatermark, long nowNanos) {
         trouble = Optional.empty();
         freshness.report(highWatermark, nowNanos);

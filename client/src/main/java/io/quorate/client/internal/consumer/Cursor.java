@@ -125,12 +125,21 @@ final class Cursor {
         parts.inbox().turns().add(this);
     }
 
-    /** Uses a turn. All records that this method has returned before must be processed. */
-    List<ConsumedRecord> take(int maxRecords, long nowNanos) {
+    /**
+     * Uses a turn.
+     *
+     * @param idle whether all records that this method has returned before are processed. If not, a pause, gap or error
+     *             has to wait, since each moves the claim. The caller asks for another turn when the records are processed
+     */
+    List<ConsumedRecord> take(int maxRecords, long nowNanos, boolean idle) {
         if (closed || claim.state() != Claim.State.OWNED) {
             return List.of();
         }
-        if (parts.paused().contains(claim.partition()) != paused) {
+        if (!idle && (parts.paused().contains(claim.partition()) || isAtObstacle())) {
+            leaveTurn();
+            return List.of();
+        }
+        if (idle && parts.paused().contains(claim.partition()) != paused) {
             // A paused partition gives its memory back.
             paused = !paused;
             refetch(0);
@@ -140,7 +149,7 @@ final class Cursor {
         }
         try {
             if (decoded.isEmpty() && gap.isEmpty()) {
-                feed().ifPresent(this::decode);
+                feed().ifPresent(feed -> decode(feed, idle));
             }
             // Asked last, since decoding takes time.
             return claim.isExclusive() ? deliver(maxRecords) : List.of();
@@ -153,12 +162,22 @@ final class Cursor {
         return fetch.flatMap(Fetch::feed);
     }
 
-    private void decode(PartitionFeed feed) {
+    private boolean isAtObstacle() {
+        return decoded.isEmpty() && feed().flatMap(PartitionFeed::obstacle).isPresent();
+    }
+
+    /** Gives the turn up without taking records. */
+    void leaveTurn() {
+        keepsTurn = false;
+        feed().ifPresent(PartitionFeed::leaveBatch);
+    }
+
+    private void decode(PartitionFeed feed, boolean idle) {
         decoded.addAll(feed.read(
                 parts.config().maxPollRecords(),
                 (record, appendTimeMillis) -> new ConsumedRecord(
                         claim.partition(), claim.groupId(), claim.token(), appendTimeMillis, record, origin)));
-        Obstacle obstacle = decoded.isEmpty() ? feed.obstacle().orElse(null) : null;
+        Obstacle obstacle = idle && decoded.isEmpty() ? feed.obstacle().orElse(null) : null;
         if (obstacle instanceof Obstacle.Missing missing) {
             gap = Optional.of(missing.gap());
             feed.pass();
@@ -192,9 +211,6 @@ final class Cursor {
         while (records.size() < maxRecords && !decoded.isEmpty()) {
             records.add(decoded.remove());
         }
-        if (!records.isEmpty()) {
-            claim.onDelivered(records.get(records.size() - 1).offset() + 1);
-        }
         return records;
     }
 
@@ -223,6 +239,10 @@ final class Cursor {
         } else if (gap.isPresent() || feed().filter(PartitionFeed::hasNews).isPresent()) {
             askForTurn();
         }
+    }
+
+    boolean isClosed() {
+        return closed;
     }
 
     void close() {

@@ -61,10 +61,15 @@ final class Cursors {
         return checkpoint.groupId() <= deleted.getOrDefault(checkpoint.partition(), -1L);
     }
 
-    /** Carries out the changes that the assigner has posted. */
-    void update(Consumer consumer) {
+    /** Whether the assigner has posted changes that are not carried out. */
+    boolean hasChanges() {
         parts.inbox().drainTo(changed);
-        if (changed.isEmpty()) {
+        return !changed.isEmpty();
+    }
+
+    /** Carries out the changes that the assigner has posted. No record may be under way. */
+    void update(Consumer consumer) {
+        if (!hasChanges()) {
             return;
         }
         List<Claim> ended = changed.stream()

@@ -19,6 +19,9 @@ public final class Inbox {
     /** When the application last got the thread; empty while the thread waits for records. */
     private volatile OptionalLong busySinceNanos;
 
+    /** When the oldest work of a {@link Dispatcher} began that is still under way. */
+    private volatile OptionalLong workingSinceNanos = OptionalLong.empty();
+
     public Inbox(long nowNanos) {
         busySinceNanos = OptionalLong.of(nowNanos);
     }
@@ -50,9 +53,13 @@ public final class Inbox {
         turns.wake();
     }
 
-    /** How long the application has not asked for records. */
+    /** How long the application has not asked for records, or has been working on one record. */
     public long busyNanos(long nowNanos) {
-        return nowNanos - busySinceNanos.orElse(nowNanos);
+        return Math.max(nowNanos - busySinceNanos.orElse(nowNanos), nowNanos - workingSinceNanos.orElse(nowNanos));
+    }
+
+    void setWorkingSince(OptionalLong nanos) {
+        workingSinceNanos = nanos;
     }
 
     void setBusySince(OptionalLong nanos) {

@@ -22,10 +22,12 @@ final class PollLimit {
     /** A poll that takes less than this part of the timeout still fits well when it is doubled. */
     private static final int FAST_DIVISOR = 4;
 
+    private record Slow(Claim claim, Checkpoint place) {}
+
     private final int most;
     private final long timeoutNanos;
-    /** For each partition, the last single record that took too long. */
-    private final Map<TopicPartition, Checkpoint> tooSlow = new HashMap<>();
+    /** For each partition, the first record that took too long under the last claim in which one did. */
+    private final Map<TopicPartition, Slow> tooSlow = new HashMap<>();
 
     private int limit;
     private @Nullable Claim claim;
@@ -61,18 +63,36 @@ final class PollLimit {
         }
         if (busyNanos >= timeoutNanos && claim.state() == Claim.State.LOST) {
             limit = Math.max(1, delivered / 2);
-            if (delivered == 1 && record.checkpoint().equals(tooSlow.put(record.partition(), record.checkpoint()))) {
-                throw new QuorateException(
-                        "DEADLINE_EXCEEDED",
-                        "record " + record.offset() + " of " + record.partition() + " has taken "
-                                + busyNanos / 1_000_000 + " ms, again more than processingTimeout ("
-                                + timeoutNanos / 1_000_000 + " ms), so it cannot be committed; raise processingTimeout",
-                        false,
-                        Outcome.NOT_APPLIED,
-                        null);
+            if (delivered == 1) {
+                onHandled(claim, record, busyNanos);
             }
         } else if (delivered == limit && busyNanos < timeoutNanos / FAST_DIVISOR) {
             limit = (int) Math.min(most, 2L * limit);
+        }
+    }
+
+    /**
+     * The application has spent this time on one record.
+     *
+     * @throws QuorateException if the record has cost the member its partition twice
+     */
+    void onHandled(Claim of, ConsumedRecord record, long busyNanos) {
+        if (busyNanos < timeoutNanos || of.state() != Claim.State.LOST) {
+            return;
+        }
+        Slow earlier = tooSlow.get(record.partition());
+        if (earlier == null || earlier.claim() != of) {
+            tooSlow.put(record.partition(), new Slow(of, record.checkpoint()));
+        }
+        if (earlier != null && earlier.place().equals(record.checkpoint())) {
+            throw new QuorateException(
+                    "DEADLINE_EXCEEDED",
+                    "record " + record.offset() + " of " + record.partition() + " has taken "
+                            + busyNanos / 1_000_000 + " ms, again more than processingTimeout ("
+                            + timeoutNanos / 1_000_000 + " ms), so it cannot be committed; raise processingTimeout",
+                    false,
+                    Outcome.NOT_APPLIED,
+                    null);
         }
     }
 }

@@ -4,12 +4,14 @@ package io.quorate.client.internal.consumer;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.client.Admin.TopicInfo;
+import io.quorate.client.Producer;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.Consumer;
+import io.quorate.client.consumer.FailurePolicy;
 import io.quorate.client.consumer.Progress;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.net.ClientLoop;
@@ -29,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +50,7 @@ public class PollingConsumer implements Consumer {
     private final Assigner assigner;
     private final Cursors cursors;
     private final PollLimit limit;
+    private final Function<String, Producer> producers;
     private final Set<TopicPartition> paused;
     /** Its holder is the polling thread. The loop never takes it. */
     private final PollingLock polling = new PollingLock();
@@ -62,13 +66,19 @@ public class PollingConsumer implements Consumer {
     /** The cursor whose records the application is processing. */
     private Optional<Cursor> current = Optional.empty();
 
+    /** Present during a run whose records may be finished out of order, or after the handler has returned. */
+    private volatile Optional<Dispatcher> dispatcher = Optional.empty();
+
     private volatile boolean stopped;
     /** Whether the polling thread is to close the consumer when its call ends. */
     private volatile boolean closeOnExit;
 
     private volatile OptionalLong closeByNanos = OptionalLong.empty();
 
-    public PollingConsumer(ConsumerParts parts, Assigner assigner, List<TopicInfo> topics) {
+    /** @param producers opens a producer for a dead-letter topic */
+    public PollingConsumer(
+            ConsumerParts parts, Assigner assigner, List<TopicInfo> topics, Function<String, Producer> producers) {
+        this.producers = producers;
         this.parts = parts;
         this.loop = parts.loop();
         this.paused = parts.paused();
@@ -103,11 +113,91 @@ public class PollingConsumer implements Consumer {
 
     @Override
     public <E extends Exception> void run(Handler<ConsumedRecord, E> handler) throws E {
-        this.<E>serve(1, records -> handler.handle(records.get(0)));
+        if (needsDispatcher()) {
+            this.<E>runProducing(record -> {
+                handler.handle(record);
+                return Dispatcher.NOTHING;
+            });
+        } else {
+            this.<E>serve(1, records -> handler.handle(records.get(0)));
+        }
+    }
+
+    private boolean needsDispatcher() {
+        return parts.config().failurePolicy().isPresent() || parts.config().parallelism() > 1;
+    }
+
+    @Override
+    public <E extends Exception> void runProducing(ProducingHandler<E> handler) throws E {
+        enter();
+        try {
+            if (!stopped) {
+                dispatch(handler);
+            }
+        } finally {
+            exit();
+        }
+    }
+
+    private <E extends Exception> void dispatch(ProducingHandler<E> handler) throws E {
+        finishCurrent();
+        Optional<DeadLetterWriter> deadLetters = parts.config()
+                .failurePolicy()
+                .flatMap(FailurePolicy::deadLetterTopic)
+                .map(topic -> new DeadLetterWriter(topic, assigner.group(), producers));
+        Windows windows = new Windows(parts, cursors);
+        Dispatcher run = new Dispatcher(parts, windows, limit, deadLetters, handler);
+        dispatcher = Optional.of(run);
+        try {
+            while (!stopped && run.collect()) {
+                step(run, windows);
+            }
+        } finally {
+            try {
+                run.close();
+            } finally {
+                dispatcher = Optional.empty();
+            }
+        }
+        run.<E>throwFailure();
+    }
+
+    /** Carries out changes, or else takes records, starts one or waits. */
+    private void step(Dispatcher run, Windows windows) {
+        long now = loop.nanoTime();
+        inbox.setBusySince(OptionalLong.of(now));
+        checkNotInterrupted();
+        Optional<QuorateException> failure = inbox.failure();
+        if (cursors.hasChanges()) {
+            run.settle(window -> window.claim().state() == Claim.State.REVOKED);
+            cursors.update(this);
+            windows.dropClosed();
+            return;
+        }
+        if (failure.isPresent()) {
+            throw failure.get();
+        }
+        boolean mayDeliver = assigner.onPoll();
+        windows.freePaused();
+        boolean mayTake = mayDeliver && windows.hasRoom();
+        Optional<Cursor> turn = mayTake ? inbox.turns().next() : Optional.empty();
+        turn.ifPresent(cursor -> windows.take(cursor, now));
+        boolean started = mayDeliver && !stopped && run.startNext();
+        if (!started && turn.isEmpty()) {
+            // A partition without room would hold all that it gets beyond the client's budget.
+            if (mayTake && windows.wantsRecords()) {
+                parts.demand().want();
+            }
+            await(mayTake, Math.min(RUN_WAIT_NANOS, windows.nanosUntilRetry(loop.nanoTime())));
+        }
     }
 
     @Override
     public <E extends Exception> void runBatches(Handler<List<ConsumedRecord>, E> handler) throws E {
+        if (needsDispatcher()) {
+            throw new IllegalStateException("a failure policy and parallelism apply to single records; use run, or open"
+                    + " the consumer without these settings");
+        }
         serve(parts.config().maxPollRecords(), handler);
     }
 
@@ -151,13 +241,21 @@ public class PollingConsumer implements Consumer {
             boolean mayDeliver = prepare();
             Optional<Cursor> turn = mayDeliver && !stopped ? inbox.turns().next() : Optional.empty();
             if (turn.isPresent()) {
-                List<ConsumedRecord> records = turn.get().take(Math.min(maxRecords, limit.records()), now);
+                List<ConsumedRecord> records = turn.get().take(Math.min(maxRecords, limit.records()), now, true);
                 if (!records.isEmpty()) {
                     current = turn;
+                    turn.get()
+                            .claim()
+                            .onDelivered(records.get(records.size() - 1).offset() + 1);
                     limit.onDelivered(turn.get().claim(), records);
                     return records;
                 }
-            } else if (!await(mayDeliver, deadline - loop.nanoTime())) {
+                continue;
+            }
+            if (mayDeliver) {
+                parts.demand().want();
+            }
+            if (!await(mayDeliver, deadline - loop.nanoTime())) {
                 break;
             }
         }
@@ -166,9 +264,7 @@ public class PollingConsumer implements Consumer {
 
     /** Deals with all that comes before records. Returns whether records may be delivered. */
     private boolean prepare() {
-        if (Thread.currentThread().isInterrupted()) {
-            throw Futures.interrupted(new InterruptedException("while it polled"));
-        }
+        checkNotInterrupted();
         // Read first, so that the listener hears of the changes that came with the failure.
         Optional<QuorateException> failure = inbox.failure();
         cursors.update(this);
@@ -178,12 +274,17 @@ public class PollingConsumer implements Consumer {
         return assigner.onPoll();
     }
 
+    private static void checkNotInterrupted() {
+        if (Thread.currentThread().isInterrupted()) {
+            throw Futures.interrupted(new InterruptedException("while it polled"));
+        }
+    }
+
     /** Returns false if there is no time left. */
     private boolean await(boolean mayDeliver, long nanos) {
         inbox.setBusySince(OptionalLong.empty());
         try {
             if (mayDeliver) {
-                parts.demand().want();
                 inbox.turns().awaitTurn(nanos);
             } else {
                 inbox.turns().awaitWake(nanos);
@@ -196,10 +297,21 @@ public class PollingConsumer implements Consumer {
 
     private void enter() {
         loop.checkNotCurrent();
-        if (polling.isHeldByCurrentThread()) {
+        if (isCalledBack()) {
             throw new IllegalStateException("a handler or listener cannot poll or run its own consumer");
         }
         lock();
+    }
+
+    /** Whether a handler or listener of this consumer is the caller. */
+    private boolean isCalledBack() {
+        return polling.isHeldByCurrentThread()
+                || dispatcher.filter(run -> run.threads().includeCurrent()).isPresent();
+    }
+
+    /** Whether records may be under way that no commit must cover, whatever the application asks for. */
+    protected final boolean isDispatching() {
+        return dispatcher.isPresent();
     }
 
     private void lock() {
@@ -282,21 +394,30 @@ public class PollingConsumer implements Consumer {
         requireNonNull(position, "position");
         loop.checkNotCurrent();
         checkOpen();
+        Optional<Dispatcher> run = dispatcher;
+        if (run.isPresent() && isCalledBack()) {
+            run.get().seek(cursorOf(partition), position, polling.isHeldByCurrentThread());
+            return;
+        }
         lock();
         try {
             if (polling.getHoldCount() == 1 && current.isEmpty() && !stopped) {
                 // So a consumer without a group can seek before its first poll.
                 cursors.update(this);
             }
-            Cursor cursor = cursors.all().get(partition);
-            if (cursor == null) {
-                throw new IllegalArgumentException(
-                        partition + " is not assigned to this consumer; seek in PartitionListener.onAssigned");
-            }
-            cursor.seek(position);
+            cursorOf(partition).seek(position);
         } finally {
             polling.unlock();
         }
+    }
+
+    private Cursor cursorOf(TopicPartition partition) {
+        Cursor cursor = cursors.all().get(partition);
+        if (cursor == null) {
+            throw new IllegalArgumentException(
+                    partition + " is not assigned to this consumer; seek in PartitionListener.onAssigned");
+        }
+        return cursor;
     }
 
     @Override
@@ -313,6 +434,7 @@ public class PollingConsumer implements Consumer {
 
     private void giveTurns(Collection<TopicPartition> partitions) {
         partitions.stream().map(cursors.all()::get).filter(Objects::nonNull).forEach(Cursor::askForTurn);
+        inbox.wake();
     }
 
     @Override
@@ -324,7 +446,7 @@ public class PollingConsumer implements Consumer {
     public void close() {
         loop.checkNotCurrent();
         stop();
-        if (polling.isHeldByCurrentThread()) {
+        if (isCalledBack()) {
             closeOnExit = true;
             return;
         }
@@ -334,7 +456,10 @@ public class PollingConsumer implements Consumer {
             while (!leaveIfIdle(GRACE_NANOS)) {
                 if (loop.nanoTime() - start >= patience
                         || Thread.currentThread().isInterrupted()
-                        || polling.isHolderExiting()) {
+                        || polling.isHolderExiting()
+                        || dispatcher
+                                .filter(run -> run.threads().isAnyExiting())
+                                .isPresent()) {
                     abandonHandler("processingTimeout");
                     break;
                 }
@@ -352,7 +477,7 @@ public class PollingConsumer implements Consumer {
 
     /** Gives the partitions up, unless a handler is still running after this time. Returns whether it has. */
     public final boolean leaveIfIdle(long waitNanos) {
-        if (polling.isHeldByCurrentThread()) {
+        if (isCalledBack()) {
             // The handler closes the whole client, whose loop ends before the handler does.
             closeOnExit = true;
             leave(false);

@@ -9,9 +9,12 @@ final class PollingLock extends ReentrantLock {
     /** Whether the holder is in {@code System.exit}. It then waits for the shutdown hooks, and never unlocks. */
     boolean isHolderExiting() {
         Thread holder = getOwner();
-        return holder != null
-                && Stream.of(holder.getStackTrace())
-                        .anyMatch(frame -> frame.getClassName().equals(Runtime.class.getName())
-                                && frame.getMethodName().equals("exit"));
+        return holder != null && isExiting(holder);
+    }
+
+    static boolean isExiting(Thread thread) {
+        return Stream.of(thread.getStackTrace())
+                .anyMatch(frame -> frame.getClassName().equals(Runtime.class.getName())
+                        && frame.getMethodName().equals("exit"));
     }
 }

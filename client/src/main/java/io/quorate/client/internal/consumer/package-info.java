@@ -6,7 +6,9 @@
  * {@link io.quorate.client.internal.consumer.Claim}s. Read those two first. On the polling thread,
  * {@link io.quorate.client.internal.consumer.Cursors} gives each claim a
  * {@link io.quorate.client.internal.consumer.Cursor}, and {@link io.quorate.client.internal.consumer.PollingConsumer}
- * serves them in turn.
+ * serves them in turn. A run with retries, parallel handlers or acknowledgements keeps its unfinished records in one
+ * {@link io.quorate.client.internal.consumer.Window} for each partition, and a
+ * {@link io.quorate.client.internal.consumer.Dispatcher} takes them to their end.
  */
 @NullMarked
 package io.quorate.client.internal.consumer;

@@ -5,7 +5,6 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.internal.net.Backoff;
 import io.quorate.client.internal.net.Failure;
-import io.quorate.client.internal.net.HostAndPort;
 import io.quorate.client.internal.net.NodeConnection;
 import io.quorate.client.internal.route.Call;
 import io.quorate.client.internal.route.Cluster;
@@ -117,12 +116,12 @@ final class CoordinatorRoute implements Call.Route {
 
     private Optional<NodeConnection> namedIn(Failure failure) {
         try {
-            Optional<NodeConnection> told = failure.text("leader_address")
-                    .map(text -> cluster.connection(HostAndPort.parse(text).toString()));
+            int leaderId = (int) failure.number("leader_id").orElse(0);
+            Optional<NodeConnection> told =
+                    failure.text("leader_address").map(text -> cluster.connection(cluster.addressOf(leaderId, text)));
             // The client may know another address of that node, one that it can reach.
             return told.filter(node -> !node.hasFailed())
-                    .or(() -> cluster.node((int) failure.number("leader_id").orElse(0))
-                            .filter(node -> !node.hasFailed()))
+                    .or(() -> cluster.node(leaderId).filter(node -> !node.hasFailed()))
                     .or(() -> told);
         } catch (IllegalArgumentException malformed) {
             return Optional.empty();

@@ -80,6 +80,11 @@ final class GroupAssigner implements Assigner {
     }
 
     @Override
+    public Optional<String> group() {
+        return Optional.of(hello.getGroup());
+    }
+
+    @Override
     public CompletableFuture<Void> start() {
         starts.lookUp(topics);
         return onLoop(() -> membership.join().thenRun(() -> {

@@ -2,6 +2,7 @@
 package io.quorate.client.internal.group;
 
 import io.quorate.client.Admin.TopicInfo;
+import io.quorate.client.Producer;
 import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.consumer.TopicPartition;
@@ -16,14 +17,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Adds commits and fencing tokens to a consumer whose partitions come from a group. */
 final class MemberConsumer extends PollingConsumer implements GroupConsumer {
     private final ClientLoop loop;
     private final GroupAssigner group;
 
-    MemberConsumer(ConsumerParts parts, GroupAssigner group, List<TopicInfo> topics) {
-        super(parts, group, topics);
+    MemberConsumer(
+            ConsumerParts parts, GroupAssigner group, List<TopicInfo> topics, Function<String, Producer> producers) {
+        super(parts, group, topics, producers);
         this.loop = parts.loop();
         this.group = group;
     }
@@ -61,6 +64,10 @@ final class MemberConsumer extends PollingConsumer implements GroupConsumer {
             } else if (!isOfDeletedTopic(checkpoint)) {
                 return CompletableFuture.failedFuture(Membership.notOwner(checkpoint.partition()));
             }
+        }
+        if (isDispatching()) {
+            offsets.replaceAll((claim, offset) -> Math.min(offset, claim.processedOffset()));
+            offsets.values().removeIf(offset -> offset == Claim.NONE);
         }
         return group.commit(offsets);
     }

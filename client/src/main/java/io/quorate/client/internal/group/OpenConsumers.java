@@ -3,9 +3,11 @@ package io.quorate.client.internal.group;
 
 import io.quorate.client.Admin;
 import io.quorate.client.Admin.TopicInfo;
+import io.quorate.client.Producer;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.consumer.Consumer;
 import io.quorate.client.consumer.ConsumerConfig;
+import io.quorate.client.consumer.FailurePolicy;
 import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.consumer.ConsumerParts;
@@ -20,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Opens the consumers of a client, with or without a group, and closes them with it. Thread-safe. */
@@ -29,22 +32,25 @@ public final class OpenConsumers {
 
     private final ReaderScope scope;
     private final Admin admin;
+    private final Function<String, Producer> producers;
     private final Coordinators coordinators;
     private final Set<PollingConsumer> open = ConcurrentHashMap.newKeySet();
 
-    public OpenConsumers(ReaderScope scope, Admin admin) {
+    /** @param producers opens a producer for a dead-letter topic */
+    public OpenConsumers(ReaderScope scope, Admin admin, Function<String, Producer> producers) {
+        this.producers = producers;
         this.scope = scope;
         this.admin = admin;
         this.coordinators = new Coordinators(scope.cluster());
     }
 
     public Consumer ofTopics(List<String> names, ConsumerConfig config) {
-        return alone(describe(names), partition -> true, config);
+        return alone(describe(names, config), partition -> true, config);
     }
 
     public Consumer ofPartitions(Set<TopicPartition> partitions, ConsumerConfig config) {
         List<TopicInfo> topics =
-                describe(partitions.stream().map(TopicPartition::topic).toList());
+                describe(partitions.stream().map(TopicPartition::topic).toList(), config);
         topics.forEach(topic -> partitions.forEach(partition -> checkExists(topic, partition)));
         return alone(topics, Set.copyOf(partitions)::contains, config);
     }
@@ -59,20 +65,27 @@ public final class OpenConsumers {
 
     private Consumer alone(List<TopicInfo> topics, Predicate<TopicPartition> wanted, ConsumerConfig config) {
         ConsumerParts parts = ConsumerParts.of(scope, config);
-        return started(new PollingConsumer(parts, new TopicAssigner(parts, topics, wanted), topics));
+        return started(new PollingConsumer(parts, new TopicAssigner(parts, topics, wanted), topics, producers));
     }
 
     public GroupConsumer inGroup(String group, List<String> names, ConsumerConfig config) {
-        List<TopicInfo> topics = describe(names);
+        List<TopicInfo> topics = describe(names, config);
         ConsumerParts parts = ConsumerParts.of(scope, config);
         GroupAssigner assigner = new GroupAssigner(parts, coordinators, group, topics);
-        return started(new MemberConsumer(parts, assigner, topics));
+        return started(new MemberConsumer(parts, assigner, topics, producers));
     }
 
-    private List<TopicInfo> describe(List<String> names) {
+    private List<TopicInfo> describe(List<String> names, ConsumerConfig config) {
         if (names.isEmpty()) {
             throw new IllegalArgumentException("a consumer needs at least one topic or partition");
         }
+        config.failurePolicy()
+                .flatMap(FailurePolicy::deadLetterTopic)
+                .filter(names::contains)
+                .ifPresent(topic -> {
+                    throw new IllegalArgumentException("the consumer reads its own dead-letter topic '" + topic
+                            + "', so a failing record would come back for ever; name another topic");
+                });
         Failure.prepare();
         return names.stream().distinct().map(admin::describeTopic).toList();
     }

@@ -36,6 +36,12 @@ public final class ClientLoop implements Executor {
 
     private static final AtomicInteger NUMBER = new AtomicInteger();
 
+    private static final class LoopThread extends Thread {
+        LoopThread(Runnable task) {
+            super(task, "quorate-client-" + NUMBER.incrementAndGet());
+        }
+    }
+
     private final EventLoopGroup group;
     private final EventLoop loop;
     private final Class<? extends Channel> channelType;
@@ -50,7 +56,7 @@ public final class ClientLoop implements Executor {
     public ClientLoop() {
         boolean epoll = Epoll.isAvailable();
         ThreadFactory threads = task -> {
-            Thread thread = new Thread(task, "quorate-client-" + NUMBER.incrementAndGet());
+            Thread thread = new LoopThread(task);
             thread.setDaemon(true);
             watch.watch(thread);
             return thread;
@@ -80,6 +86,11 @@ public final class ClientLoop implements Executor {
 
     public boolean isCurrent() {
         return loop.inEventLoop();
+    }
+
+    /** Whether the caller runs on the thread of any client. */
+    public static boolean isAnyCurrent() {
+        return Thread.currentThread() instanceof LoopThread;
     }
 
     /** @throws IllegalStateException after the client was closed */

@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.net;
 
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.MetadataUtils;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.Tls;
 import io.quorate.wire.Forwarding;
@@ -15,6 +20,8 @@ import java.util.concurrent.Executor;
 public final class Dialer implements AutoCloseable {
     private final Optional<Keyring> keyring;
     private final Optional<String> serverName;
+    private final boolean forwarding;
+    private final Entrances entrances;
 
     /** @throws IllegalArgumentException if a file cannot be used, or if credentials would travel in plain text */
     public Dialer(ClientConfig config) {
@@ -22,6 +29,8 @@ public final class Dialer implements AutoCloseable {
             throw new IllegalArgumentException(
                     "the client sends credentials only over TLS; add withTls(Tls.trusting(caFile)) to its configuration");
         }
+        this.forwarding = config.forwarding();
+        this.entrances = new Entrances(config.bootstrap());
         this.serverName = config.tls().flatMap(Tls::serverName);
         this.keyring = config.tls().map(tls -> new Keyring(tls, config.credentials()));
     }
@@ -31,22 +40,33 @@ public final class Dialer implements AutoCloseable {
         return keyring.map(Keyring::material);
     }
 
+    /** Returns the text of the {@link Address} at which this client calls a node that advertises this one. */
+    public String addressOf(int nodeId, String advertised) {
+        return forwarding ? new Address.Forwarded(nodeId).toString() : advertised;
+    }
+
     /**
      * Prepares a channel. The caller adds its limits and threads.
      *
      * @param callbacks runs the listeners of calls
      */
-    public NettyChannelBuilder to(HostAndPort address, Executor callbacks) {
-        // A refusal tells this client the leader. A request that is passed on would take the longer way every time.
-        Metadata headers = new Metadata();
-        headers.put(Forwarding.HEADER, Forwarding.NEVER);
+    public NettyChannelBuilder to(Address address, Executor callbacks) {
+        return address instanceof Address.Forwarded node
+                ? to(entrances.preferred(), Forwarding.NODE + node.nodeId(), callbacks)
+                : to((HostAndPort) address, Forwarding.NEVER, callbacks);
+    }
+
+    private NettyChannelBuilder to(HostAndPort address, String wish, Executor callbacks) {
         NettyChannelBuilder builder = NettyChannelBuilder.forTarget(GrpcTarget.of(address.toString()))
                 .executor(callbacks)
                 .disableServiceConfigLookUp()
-                .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .intercept(new ForwardingWish(wish))
                 // The JVM may be told to use a proxy for web pages. It leads to no node.
                 .proxyDetector(any -> null)
                 .userAgent("quorate-java");
+        if (forwarding) {
+            builder.intercept(entrances.watch(address));
+        }
         if (keyring.isEmpty()) {
             return builder.usePlaintext();
         }
@@ -60,5 +80,24 @@ public final class Dialer implements AutoCloseable {
     @Override
     public void close() {
         keyring.ifPresent(Keyring::close);
+    }
+
+    /**
+     * Keeps nodes from passing a request on to a leader: their refusal tells this client the leader, and spares it the
+     * longer way. A call that has the header already keeps its own wish.
+     */
+    private record ForwardingWish(String wish) implements ClientInterceptor {
+        @Override
+        public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+            return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+                @Override
+                public void start(Listener<R> listener, Metadata headers) {
+                    if (!headers.containsKey(Forwarding.HEADER)) {
+                        headers.put(Forwarding.HEADER, wish);
+                    }
+                    super.start(listener, headers);
+                }
+            };
+        }
     }
 }

@@ -15,6 +15,7 @@ import io.quorate.client.QuorateException.Outcome;
 import io.quorate.v1.LaneEnd;
 import io.quorate.v1.LaneRefusal;
 import io.quorate.v1.RefusalDetail;
+import io.quorate.wire.Forwarding;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -105,6 +106,7 @@ public record Failure(
             "UNAUTHENTICATED",
             "PERMISSION_DENIED",
             "QUOTA_EXCEEDED",
+            "INVALID_SESSION",
             "FORBIDDEN");
 
     public static Failure local(String reason, String message) {
@@ -140,9 +142,10 @@ public record Failure(
         }
         Map<String, String> metadata =
                 status.getCode() == Status.Code.UNIMPLEMENTED ? Map.of(UNIMPLEMENTED, "true") : Map.of();
+        boolean neverSent = isNeverSent(status) || (trailers != null && trailers.containsKey(Forwarding.NOT_SENT));
         return TlsFailures.in(status)
-                .orElseGet(() -> new Failure(
-                        reasonOf(status.getCode()), describe(status), false, isNeverSent(status), metadata, 0));
+                .orElseGet(
+                        () -> new Failure(reasonOf(status.getCode()), describe(status), false, neverSent, metadata, 0));
     }
 
     /** The refusal of one lane of a stream. */

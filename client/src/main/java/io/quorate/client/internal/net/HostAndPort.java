@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  *
  * @param host name, IPv4 address, or IPv6 address without brackets
  */
-public record HostAndPort(String host, int port) {
+public record HostAndPort(String host, int port) implements Address {
     private static final int DEFAULT_PORT = 7400;
     private static final String SCHEME = "quorate://";
     /** A comma or semicolon, with or without spaces around it, or only spaces. */

@@ -56,7 +56,7 @@ final class NodeChannels {
 
     private final ClientLoop loop;
     private final Dialer dialer;
-    private final HostAndPort address;
+    private final Address address;
     private final Duration longestIdle;
     private final List<Link> links = new ArrayList<>();
     /** Former connections: they get no new calls, but calls under way may go on. */
@@ -67,12 +67,12 @@ final class NodeChannels {
 
     private Object certificates;
 
-    NodeChannels(ClientLoop loop, Dialer dialer, HostAndPort address) {
+    NodeChannels(ClientLoop loop, Dialer dialer, Address address) {
         this(loop, dialer, address, LONGEST_IDLE);
     }
 
     /** @param longestIdle connections without any call are closed after this time; at least one second */
-    NodeChannels(ClientLoop loop, Dialer dialer, HostAndPort address, Duration longestIdle) {
+    NodeChannels(ClientLoop loop, Dialer dialer, Address address, Duration longestIdle) {
         this.loop = loop;
         this.dialer = dialer;
         this.certificates = dialer.certificates();

@@ -35,7 +35,7 @@ public final class NodeConnection {
     private static final long LACK_MEMORY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final ClientLoop loop;
-    private final HostAndPort address;
+    private final Address address;
     private final Backoff backoff;
     private final NodeChannels channels;
     private final ClientMetrics metrics;
@@ -53,7 +53,7 @@ public final class NodeConnection {
     private boolean answered;
     private boolean closed;
 
-    public NodeConnection(ClientLoop loop, Dialer dialer, HostAndPort address, Backoff backoff, ClientMetrics metrics) {
+    public NodeConnection(ClientLoop loop, Dialer dialer, Address address, Backoff backoff, ClientMetrics metrics) {
         this.loop = loop;
         this.address = address;
         this.backoff = backoff;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.producer;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
@@ -24,12 +25,16 @@ import org.jspecify.annotations.Nullable;
  * it must encode the records anew just then, for a lower limit or an older node.
  */
 final class BatchBytes {
+    /** The length of a {@code traceparent} of W3C Trace Context, version 00. */
+    private static final int TRACEPARENT_BYTES = 55;
+
     private final BatchFormat format;
     private final int version;
     private final RecordBatchBuilder builder;
     private int sizeBytes;
     private int recordCount;
     private boolean lacksValue;
+    private String traceparent = "";
     private boolean built;
     private boolean compressed;
     /** Not null from the start of the compression on. */
@@ -52,6 +57,28 @@ final class BatchBytes {
         sizeBytes = builder.sizeBytes();
         recordCount++;
         lacksValue |= value == null;
+        if (!headers.isEmpty() && traceparent.isEmpty()) {
+            noteTraceparent(headers);
+        }
+    }
+
+    private void noteTraceparent(List<RecordHeader> headers) {
+        for (RecordHeader header : headers) {
+            byte[] value = header.value();
+            if (value.length == TRACEPARENT_BYTES && header.name().equals("traceparent") && isSampled(value)) {
+                traceparent = new String(value, ISO_8859_1);
+            }
+        }
+    }
+
+    /** The lowest bit of the last hex digit says that. The node checks the rest. */
+    private static boolean isSampled(byte[] traceparent) {
+        return Character.digit(traceparent[TRACEPARENT_BYTES - 1], 16) % 2 == 1;
+    }
+
+    /** The span that the first sampled record names; empty if there is none. A node does not look into a batch. */
+    String traceparent() {
+        return traceparent;
     }
 
     int version() {

@@ -17,6 +17,7 @@ import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.TopicWatch;
 import io.quorate.client.internal.session.AppendSessions;
 import io.quorate.v1.Topic;
+import io.quorate.wire.Partitioner;
 import io.quorate.wire.RecordHeader;
 import java.time.Duration;
 import java.util.Arrays;

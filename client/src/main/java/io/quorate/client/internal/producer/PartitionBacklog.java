@@ -201,6 +201,8 @@ final class PartitionBacklog {
         }
         batches.removeDue();
         refusals.onAcknowledged();
+        // Older releases do not send the result's next offset.
+        scope.cluster().session().saw(session.leader().groupId(), 0, result.getBaseOffset() + due.recordCount());
         scope.reports().acknowledge(due, partition, result.getBaseOffset(), result.getGeneration());
         return Optional.empty();
     }

@@ -275,6 +275,12 @@ final class PartitionSender implements AppendSession.Listener, PartitionRoute.Ow
         if (failure.is("OFFSET_CONFLICT")) {
             // The leader has served the request, so the next one needs neither a search nor a pause.
             route().progress();
+            scope.cluster()
+                    .session()
+                    .saw(
+                            from.leader().groupId(),
+                            0,
+                            failure.number("next_offset").orElse(0));
         } else {
             route().failed(from.leader(), failure);
         }

@@ -215,8 +215,10 @@ final class PendingBatch {
         if (bytes.isEmpty()) {
             bytes = records.build(producerId, epoch, baseSequence);
         }
-        AppendSessionBatch.Builder message =
-                AppendSessionBatch.newBuilder().setRequestId(requestId).setBatch(bytes);
+        AppendSessionBatch.Builder message = AppendSessionBatch.newBuilder()
+                .setRequestId(requestId)
+                .setBatch(bytes)
+                .setTraceparent(records.traceparent());
         triedSince.ifPresent(message::setTriedSinceOffset);
         expectedNextOffset.ifPresent(message::setExpectedNextOffset);
         return message.build();

@@ -187,6 +187,15 @@ public final class MergedReader implements TopicReader, TopicWatch.Observer {
     }
 
     @Override
+    public Optional<Duration> staleness() {
+        Optional<Duration> most = Optional.of(Duration.ZERO);
+        for (PartitionReader reader : readers.values()) {
+            most = most.flatMap(known -> reader.staleness().map(own -> own.compareTo(known) > 0 ? own : known));
+        }
+        return most;
+    }
+
+    @Override
     public void close() {
         closed = true;
         stop();

@@ -106,6 +106,7 @@ final class OpenBatch {
                         : headers.stream()
                                 .map(header -> new LogRecord.Header(header.name(), header.value()))
                                 .toList(),
-                cursor.hasValue());
+                cursor.hasValue(),
+                source.getAppendTimeMs());
     }
 }

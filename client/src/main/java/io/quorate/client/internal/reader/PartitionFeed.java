@@ -12,6 +12,7 @@ import io.quorate.client.internal.reader.ReadPump.Item;
 import io.quorate.v1.ReadBatch;
 import io.quorate.wire.CodecUnavailableException;
 import io.quorate.wire.InvalidBatchException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -219,6 +220,11 @@ public final class PartitionFeed {
     /** The offset of the next record that {@link #read} returns. */
     public long position() {
         return position;
+    }
+
+    /** See {@link io.quorate.client.Reader#staleness}. Any thread. */
+    public Optional<Duration> staleness() {
+        return pump.staleness();
     }
 
     /** Whether there are further records or an obstacle. */

@@ -16,6 +16,7 @@ import io.quorate.client.internal.reader.PartitionFeed.Obstacle;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -190,6 +191,11 @@ public final class PartitionReader implements Reader {
     @Override
     public long position() {
         return position;
+    }
+
+    @Override
+    public Optional<Duration> staleness() {
+        return feed.staleness();
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.quorate.client.internal.reader;
 
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Outcome;
+import io.quorate.client.ReadConsistency;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.net.Durations;
@@ -16,6 +17,7 @@ import io.quorate.v1.ReadBatch;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
 import io.quorate.wire.BatchHeader;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -49,9 +51,9 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
     private final boolean follow;
     private final Queue<Item> queue;
     private final PartitionFeed.Listener listener;
-    private final ReadSource source;
     private final PartitionRoute route;
     private final ReadWatch watch;
+    private ReadSource source;
     private Optional<ReadStream> stream = Optional.empty();
     private Optional<Future<?>> troubleTimer = Optional.empty();
     private long nextOffset;
@@ -69,6 +71,9 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
     private long highWatermark;
     private boolean paused;
     private boolean ended;
+
+    /** From the last response; negative if it named none. */
+    private volatile long stalenessMillis = -1;
 
     ReadPump(
             ReaderScope scope,
@@ -124,6 +129,12 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         cluster.loop().executeUnlessEnded(() -> tasks.guard(() -> prefetch.hold(-bytes)));
     }
 
+    /** See {@link io.quorate.client.Reader#staleness}. Any thread. */
+    Optional<Duration> staleness() {
+        long millis = stalenessMillis;
+        return millis < 0 ? Optional.empty() : Optional.of(Duration.ofMillis(millis));
+    }
+
     private void stop() {
         ended = true;
         stream.ifPresent(ReadStream::cancel);
@@ -153,8 +164,13 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
                 .setOffset(nextOffset)
                 .setMaxRecords(remainingRecords)
                 .setFollow(follow)
-                .setMaxBatchVersion(BatchHeader.VERSION_2)
-                .setConsistency(source.onTheWire());
+                .setMaxBatchVersion(BatchHeader.VERSION_2);
+        source.fill(
+                cluster,
+                target.groupId(),
+                request::setConsistency,
+                request::setSessionToken,
+                request::setMaxStalenessMs);
         untilOffset.ifPresent(request::setUntilOffset);
         stream = Optional.of(scope.read(target, request.build(), this));
         if (!paused) {
@@ -203,6 +219,8 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         route.bind(from.target().groupId());
         offsetProven = true;
         highWatermark = Math.max(highWatermark, response.getHighWatermark());
+        cluster.session().saw(from.target().groupId(), response.getLowWatermark(), response.getHighWatermark());
+        stalenessMillis = response.hasStalenessMs() ? response.getStalenessMs() : stalenessOfLevel();
         onSignOfLife();
         List<ReadBatch> batches = response.getBatchesList();
         long bytes = 0;
@@ -234,6 +252,13 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         listener.onReport(highWatermark);
     }
 
+    /** Older releases name no staleness, but their linearizable answers have none. */
+    private long stalenessOfLevel() {
+        boolean linearizable =
+                source.consistency() == ReadConsistency.LEADER || source.consistency() == ReadConsistency.ANY_REPLICA;
+        return linearizable && !follow ? 0 : -1;
+    }
+
     private boolean hasReachedBound() {
         boolean untilReached = untilOffset.isPresent() && nextOffset >= untilOffset.getAsLong();
         return untilReached || limited && remainingRecords == 0;
@@ -253,6 +278,17 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         stream = Optional.empty();
         watch.stop();
         prefetch.detach();
+        if (source.isUnknownTo(failure)) {
+            askOlderRelease(from.target());
+            return;
+        }
+        if (failure.is("TRIMMED")) {
+            cluster.session()
+                    .saw(
+                            from.target().groupId(),
+                            failure.number("low_watermark").orElse(0),
+                            0);
+        }
         route.failed(from.target(), failure);
         boolean unsure = failure.isGone() || failure.is("BEYOND_TAIL") && offsetProven;
         if (hasReachedBound()) {
@@ -265,6 +301,20 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
             route.start();
         } else {
             end(new Item.Trouble(failure.toException(what(), Outcome.NOT_APPLIED)));
+        }
+    }
+
+    private void askOlderRelease(Cluster.Target target) {
+        if (follow && source.consistency() == ReadConsistency.BOUNDED) {
+            // No level of that release keeps a bound after the start of the read.
+            Failure unknown = Failure.refusal(
+                    "FEATURE_NOT_ENABLED",
+                    target.node().address()
+                            + " runs a release without the consistency BOUNDED; upgrade all nodes, or follow with SESSION");
+            end(new Item.Trouble(unknown.toException(what(), Outcome.NOT_APPLIED)));
+        } else {
+            source = source.linearizable();
+            onFound(target);
         }
     }
 

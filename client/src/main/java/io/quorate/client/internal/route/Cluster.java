@@ -5,13 +5,13 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.client.ClientConfig;
 import io.quorate.client.ClientMetrics;
+import io.quorate.client.internal.net.Address;
 import io.quorate.client.internal.net.Backoff;
 import io.quorate.client.internal.net.ClientLoop;
 import io.quorate.client.internal.net.Dialer;
 import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.GuardedMetrics;
-import io.quorate.client.internal.net.HostAndPort;
 import io.quorate.client.internal.net.NodeConnection;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.DiskSpace;
@@ -75,6 +75,8 @@ public final class Cluster {
     private final Dialer dialer;
     private final ClientConfig config;
     private final ClientMetrics metrics;
+    private final ClientSession session = new ClientSession();
+    private final ClusterTime time;
     private final Map<String, NodeConnection> connections = new LinkedHashMap<>();
     /** By node id: the address that the node tells its clients. */
     private final Map<Integer, String> addresses = new TreeMap<>();
@@ -90,16 +92,21 @@ public final class Cluster {
     /** The nodes that the last description called down. Their addresses are not to blame. */
     private final Set<Integer> down = new HashSet<>();
 
+    /** By node id, for the nodes that are known to have one. */
+    private final Map<Integer, String> zones = new HashMap<>();
+
     private Leadership metadataLeader = Leadership.UNKNOWN;
     /** From the newest description of the cluster. */
     private Members members = new Members(Set.of(), -1, -1);
 
     private int maxBatchBytes;
     private boolean described;
+    private volatile boolean closing;
     private boolean closed;
 
     public Cluster(ClientLoop loop, Dialer dialer, ClientConfig config) {
         this.loop = loop;
+        this.time = new ClusterTime(loop);
         this.dialer = dialer;
         this.config = config;
         this.metrics = new GuardedMetrics(config.metrics());
@@ -119,6 +126,26 @@ public final class Cluster {
     /** The application's metrics. Their methods never throw. Any thread. */
     public ClientMetrics metrics() {
         return metrics;
+    }
+
+    /** Any thread. */
+    public ClientSession session() {
+        return session;
+    }
+
+    /** Any thread. */
+    public ClusterTime time() {
+        return time;
+    }
+
+    /** The client is about to refuse the application's calls. Any thread. */
+    public void onClosing() {
+        closing = true;
+    }
+
+    /** Any thread. */
+    public boolean isClosing() {
+        return closing;
     }
 
     /** The request timeout, for messages. */
@@ -146,6 +173,11 @@ public final class Cluster {
     }
 
     private boolean isOtherNameOfHealthyNode(String address) {
+        if (config.forwarding()) {
+            // A bootstrap address may lead to any node.
+            return !addresses.containsValue(address)
+                    && addresses.keySet().stream().anyMatch(this::isReached);
+        }
         Integer nodeId = aliases.get(address);
         String ownAddress = nodeId == null ? null : addresses.get(nodeId);
         return ownAddress != null
@@ -184,6 +216,11 @@ public final class Cluster {
         return node(leadership.leaderId())
                 .filter(NodeConnection::isAvailable)
                 .map(node -> new Target(node, leadership.groupId(), leadership.generation()));
+    }
+
+    /** Whether the node is in the zone of this client. */
+    boolean isNear(int nodeId) {
+        return config.zone().filter(zone -> zone.equals(zones.get(nodeId))).isPresent();
     }
 
     /** Which nodes hold the replicas, according to the last description of the topic; empty if there was none. */
@@ -235,8 +272,11 @@ public final class Cluster {
         return watches.computeIfAbsent(topic, name -> new TopicWatch(this, name));
     }
 
-    public void merge(DescribeClusterResponse answer, NodeConnection from) {
-        aliases.put(from.address(), answer.getNodeId());
+    /** @param askedNanos when the request was made */
+    public void merge(DescribeClusterResponse answer, NodeConnection from, long askedNanos) {
+        if (!config.forwarding()) {
+            aliases.put(from.address(), answer.getNodeId());
+        }
         fullDisks.remove(answer.getNodeId());
         if (answer.getDisk().getSpace() == DiskSpace.DISK_SPACE_FULL) {
             fullDisks.add(answer.getNodeId());
@@ -246,12 +286,19 @@ public final class Cluster {
             if (node.getState() == NodeState.NODE_STATE_DOWN) {
                 down.add(node.getNodeId());
             }
+            if (!node.getZone().isEmpty()) {
+                zones.put(node.getNodeId(), node.getZone());
+            }
             if (!node.getClientAddress().isEmpty()) {
                 learnAddress(node.getNodeId(), node.getClientAddress());
             }
         }
         learnMembers(answer);
         described = true;
+        session.onDescribed(answer.getClusterId());
+        if (answer.hasClock()) {
+            time.onDescribed(answer.getClock().getNowMs(), askedNanos);
+        }
         if (answer.getMaxBatchBytes() > 0) {
             maxBatchBytes = answer.getMaxBatchBytes();
         }
@@ -294,6 +341,7 @@ public final class Cluster {
         members = new Members(takingPart, generation, commitIndex);
         addresses.keySet().retainAll(named);
         aliases.values().retainAll(named);
+        zones.keySet().retainAll(named);
         for (String address : List.copyOf(connections.keySet())) {
             if (!isKnown(address)) {
                 requireNonNull(connections.remove(address)).retire();
@@ -390,9 +438,18 @@ public final class Cluster {
         placements.keySet().removeIf(key -> key.topic().equals(topic));
     }
 
+    /**
+     * The normal form of the address at which this client calls a node that advertises this one.
+     *
+     * @throws IllegalArgumentException if it is malformed
+     */
+    public String addressOf(int nodeId, String advertised) {
+        return Address.parse(dialer.addressOf(nodeId, advertised)).toString();
+    }
+
     private void learnAddress(int nodeId, String text) {
         try {
-            String address = HostAndPort.parse(text).toString();
+            String address = addressOf(nodeId, text);
             addresses.put(nodeId, address);
             connection(address);
         } catch (IllegalArgumentException e) {
@@ -408,7 +465,7 @@ public final class Cluster {
      */
     public NodeConnection connection(String address) {
         return connections.computeIfAbsent(address, text -> {
-            NodeConnection node = new NodeConnection(loop, dialer, HostAndPort.parse(text), newBackoff(), metrics);
+            NodeConnection node = new NodeConnection(loop, dialer, Address.parse(text), newBackoff(), metrics);
             if (closed) {
                 node.close();
             }
@@ -452,6 +509,7 @@ public final class Cluster {
                         .count(),
                 fullDisks.stream().filter(this::isReached).toList(),
                 addresses.entrySet().stream()
+                        .filter(told -> !config.forwarding())
                         .filter(told -> !down.contains(told.getKey()) && !isReached(told.getKey()))
                         .map(Map.Entry::getValue)
                         .filter(address -> !connection(address).hasAnswered()

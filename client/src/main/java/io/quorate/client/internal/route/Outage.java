@@ -41,7 +41,8 @@ public record Outage(
         if (!unreachable.isEmpty()) {
             text.append("; the nodes themselves tell clients to use ")
                     .append(joined(unreachable, ", "))
-                    .append(": set their client.advertise to addresses that can be reached from here");
+                    .append(": set their client.advertise to addresses that can be reached from here, or let the")
+                    .append(" node at the bootstrap address forward (ClientConfig.withForwarding, or --forward)");
         }
         return text.toString();
     }

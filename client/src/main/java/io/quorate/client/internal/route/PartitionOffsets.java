@@ -6,10 +6,15 @@ import io.quorate.v1.FindOffsetResponse;
 import io.quorate.v1.GetTailRequest;
 import io.quorate.v1.GetTailResponse;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.TrimRequest;
+import io.quorate.v1.TrimResponse;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
 
 /**
- * Asks a partition for offsets: where its log begins and ends, and which record was the first since a time. Any thread.
+ * Asks a partition for offsets: where its log begins and ends, and which record was the first since a time. It also
+ * moves the beginning. Any thread.
  */
 public final class PartitionOffsets {
     private PartitionOffsets() {}
@@ -17,35 +22,54 @@ public final class PartitionOffsets {
     /** The low-water mark and the high-water mark. */
     public static CompletableFuture<PartitionRequest.Answered<GetTailResponse>> tail(
             Cluster cluster, String topic, int partition, ReadSource source) {
-        return PartitionRequest.ask(
-                cluster,
-                topic,
-                partition,
-                source,
-                LogServiceGrpc.getGetTailMethod(),
-                groupId -> GetTailRequest.newBuilder()
-                        .setConsistency(source.onTheWire())
-                        .setTopic(topic)
-                        .setPartition(partition)
-                        .setGroupId(groupId)
-                        .build());
+        PartitionRequest.Maker<GetTailRequest> maker = (groupId, level) -> {
+            GetTailRequest.Builder request = GetTailRequest.newBuilder()
+                    .setTopic(topic)
+                    .setPartition(partition)
+                    .setGroupId(groupId);
+            level.fill(cluster, groupId, request::setConsistency, request::setSessionToken, request::setMaxStalenessMs);
+            return request.build();
+        };
+        return PartitionRequest.ask(cluster, topic, partition, source, LogServiceGrpc.getGetTailMethod(), maker)
+                .thenApply(noted(cluster, GetTailResponse::getLowWatermark, GetTailResponse::getHighWatermark));
     }
 
     /** The first kept record that was appended at this time or later. */
     public static CompletableFuture<PartitionRequest.Answered<FindOffsetResponse>> since(
             Cluster cluster, String topic, int partition, long appendTimeMillis, ReadSource source) {
-        return PartitionRequest.ask(
-                cluster,
-                topic,
-                partition,
-                source,
-                LogServiceGrpc.getFindOffsetMethod(),
-                groupId -> FindOffsetRequest.newBuilder()
-                        .setTopic(topic)
-                        .setPartition(partition)
-                        .setGroupId(groupId)
-                        .setAppendTimeMs(appendTimeMillis)
-                        .setConsistency(source.onTheWire())
-                        .build());
+        PartitionRequest.Maker<FindOffsetRequest> maker = (groupId, level) -> {
+            FindOffsetRequest.Builder request = FindOffsetRequest.newBuilder()
+                    .setTopic(topic)
+                    .setPartition(partition)
+                    .setGroupId(groupId)
+                    .setAppendTimeMs(appendTimeMillis);
+            level.fill(cluster, groupId, request::setConsistency, request::setSessionToken, request::setMaxStalenessMs);
+            return request.build();
+        };
+        return PartitionRequest.ask(cluster, topic, partition, source, LogServiceGrpc.getFindOffsetMethod(), maker)
+                .thenApply(noted(cluster, FindOffsetResponse::getLowWatermark, FindOffsetResponse::getHighWatermark));
+    }
+
+    /** Deletes the records below the offset. */
+    public static CompletableFuture<TrimResponse> trim(Cluster cluster, String topic, int partition, long offset) {
+        PartitionRequest.Maker<TrimRequest> maker = (groupId, level) -> TrimRequest.newBuilder()
+                .setTopic(topic)
+                .setPartition(partition)
+                .setGroupId(groupId)
+                .setBeforeOffset(offset)
+                .build();
+        return PartitionRequest.change(cluster, topic, partition, LogServiceGrpc.getTrimMethod(), maker)
+                .thenApply(noted(cluster, TrimResponse::getLowWatermark, TrimResponse::getHighWatermark))
+                .thenApply(PartitionRequest.Answered::response);
+    }
+
+    /** Tells the session the watermarks of an answer. */
+    private static <R> UnaryOperator<PartitionRequest.Answered<R>> noted(
+            Cluster cluster, ToLongFunction<R> low, ToLongFunction<R> high) {
+        return answer -> {
+            cluster.session()
+                    .saw(answer.groupId(), low.applyAsLong(answer.response()), high.applyAsLong(answer.response()));
+            return answer;
+        };
     }
 }

@@ -12,7 +12,6 @@ import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.client.internal.net.NodeConnection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,10 +20,17 @@ public final class PartitionRequest<Q, R> implements Call.Route, PartitionRoute.
     /** @param groupId of the partition that answered; 0 if unknown */
     public record Answered<R>(long groupId, R response) {}
 
+    /** Makes the request of one attempt. */
+    interface Maker<Q> {
+        /** @param groupId 0 if unknown */
+        Q make(long groupId, ReadSource source);
+    }
+
     private static final long ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Call<Q, R> call;
     private final Supplier<PartitionRoute> newRoute;
+    private ReadSource source;
 
     @SuppressWarnings("NullAway.Init") // set by the first seek, since only the loop may make a route
     private PartitionRoute route;
@@ -37,39 +43,34 @@ public final class PartitionRequest<Q, R> implements Call.Route, PartitionRoute.
             int partition,
             ReadSource source,
             MethodDescriptor<Q, R> method,
-            LongFunction<Q> request,
+            Maker<Q> request,
             boolean changes) {
         Arguments.requireNotNegative("partition", partition);
         String what = method.getBareMethodName() + " of " + topic + "/" + partition;
-        this.call = new Call<>(cluster, this, what, method, () -> request.apply(groupId()), changes);
+        this.source = source;
+        this.call = new Call<>(cluster, this, what, method, () -> request.make(groupId(), this.source), changes);
         this.newRoute = () -> source.route(cluster, topic, partition, this);
     }
 
-    /**
-     * Sends a request that changes nothing. Any thread.
-     *
-     * @param request as for {@link #change}
-     */
+    /** Sends a request that changes nothing. Any thread. */
     static <Q, R> CompletableFuture<Answered<R>> ask(
             Cluster cluster,
             String topic,
             int partition,
             ReadSource source,
             MethodDescriptor<Q, R> method,
-            LongFunction<Q> request) {
-        PartitionRequest<Q, R> asked =
-                new PartitionRequest<>(cluster, topic, partition, source, method, request, false);
-        return asked.call.start().thenApply(response -> new Answered<>(asked.groupId(), response));
+            Maker<Q> request) {
+        return new PartitionRequest<>(cluster, topic, partition, source, method, request, false).start();
     }
 
-    /**
-     * Sends a change to the leader. Any thread.
-     *
-     * @param request makes the request for a group id, which is 0 if unknown
-     */
-    public static <Q, R> CompletableFuture<R> change(
-            Cluster cluster, String topic, int partition, MethodDescriptor<Q, R> method, LongFunction<Q> request) {
-        return new PartitionRequest<>(cluster, topic, partition, ReadSource.LEADER, method, request, true).call.start();
+    /** Sends a change to the leader. Any thread. */
+    static <Q, R> CompletableFuture<Answered<R>> change(
+            Cluster cluster, String topic, int partition, MethodDescriptor<Q, R> method, Maker<Q> request) {
+        return new PartitionRequest<>(cluster, topic, partition, ReadSource.LEADER, method, request, true).start();
+    }
+
+    private CompletableFuture<Answered<R>> start() {
+        return call.start().thenApply(response -> new Answered<>(groupId(), response));
     }
 
     private long groupId() {
@@ -98,7 +99,10 @@ public final class PartitionRequest<Q, R> implements Call.Route, PartitionRoute.
     @Override
     public void onFailure(Call<?, ?> call, NodeConnection node, Failure failure) {
         // Whether the partition has really gone is decided by the route: this node may just not know it yet.
-        if (failure.isRetriable() || failure.isGone() || route.mayBeElsewhere(failure)) {
+        if (source.isUnknownTo(failure)) {
+            source = source.linearizable();
+            onFound(requireNonNull(target));
+        } else if (failure.isRetriable() || failure.isGone() || route.mayBeElsewhere(failure)) {
             route.failed(requireNonNull(target), failure);
             call.seek();
         } else {

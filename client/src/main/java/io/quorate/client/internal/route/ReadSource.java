@@ -3,15 +3,22 @@ package io.quorate.client.internal.route;
 
 import io.quorate.client.ReadConsistency;
 import io.quorate.client.ReaderConfig;
+import io.quorate.client.internal.net.Durations;
+import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.v1.Consistency;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /** Which replica serves a read, and how current its answers are. */
-public record ReadSource(ReadConsistency consistency, OptionalInt preferredNode) {
-    public static final ReadSource LEADER = new ReadSource(ReadConsistency.LEADER, OptionalInt.empty());
+public record ReadSource(
+        ReadConsistency consistency, OptionalInt preferredNode, long maxStalenessMillis, String sessionToken) {
+    public static final ReadSource LEADER = new ReadSource(ReadConsistency.LEADER, OptionalInt.empty(), 0, "");
 
     /**
      * Nodes send a sign of life every two seconds. A node that is silent for longer than this may have a successor, or
@@ -20,14 +27,49 @@ public record ReadSource(ReadConsistency consistency, OptionalInt preferredNode)
     private static final Duration SILENCE = Duration.ofSeconds(3);
 
     public static ReadSource of(ReaderConfig config) {
-        return new ReadSource(config.consistency(), config.preferredNode());
+        return new ReadSource(
+                config.consistency(),
+                config.preferredNode(),
+                TimeUnit.NANOSECONDS.toMillis(Durations.nanos(config.maxStaleness())),
+                config.sessionToken());
     }
 
-    public Consistency onTheWire() {
+    /** Writes the level into a request, with the bound and the session's token if the level needs them. */
+    public void fill(
+            Cluster cluster, long groupId, Consumer<Consistency> level, Consumer<String> token, LongConsumer bound) {
+        level.accept(onTheWire());
+        if (keepsSession()) {
+            String own = cluster.session().tokenFor(groupId);
+            token.accept(sessionToken.isEmpty() ? own : own + "." + sessionToken);
+        }
+        if (consistency == ReadConsistency.BOUNDED) {
+            bound.accept(maxStalenessMillis);
+        }
+    }
+
+    private boolean keepsSession() {
+        return consistency == ReadConsistency.SESSION || consistency == ReadConsistency.BOUNDED;
+    }
+
+    /** Whether the node has refused this level because its release does not know it. */
+    public boolean isUnknownTo(Failure refusal) {
+        return keepsSession()
+                && refusal.is("INVALID_ARGUMENT")
+                && refusal.text("field").equals(Optional.of("consistency"));
+    }
+
+    /** The level that every release knows, and whose answer covers any session and any bound when it begins. */
+    public ReadSource linearizable() {
+        return new ReadSource(ReadConsistency.ANY_REPLICA, preferredNode, 0, "");
+    }
+
+    private Consistency onTheWire() {
         return switch (consistency) {
             case LEADER -> Consistency.CONSISTENCY_LEADER;
             case ANY_REPLICA -> Consistency.CONSISTENCY_LINEARIZABLE_ANY_REPLICA;
             case LOCAL -> Consistency.CONSISTENCY_LOCAL;
+            case SESSION -> Consistency.CONSISTENCY_SESSION;
+            case BOUNDED -> Consistency.CONSISTENCY_BOUNDED;
         };
     }
 

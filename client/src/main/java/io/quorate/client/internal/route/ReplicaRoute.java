@@ -5,6 +5,7 @@ import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.NodeConnection;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -15,9 +16,9 @@ import java.util.concurrent.ThreadLocalRandom;
 /**
  * Finds any replica that serves a partition. Loop only.
  *
- * <p>The preferred node comes first. The others follow in an order that each route draws for itself, so that many
- * readers spread over the replicas. Each is tried once without a pause. After the pause, those that failed are tried
- * again.
+ * <p>The preferred node comes first, and then those in the client's zone. Otherwise each route draws its own order, so
+ * that many readers spread over the replicas. Each is tried once without a pause. After the pause, those that failed are
+ * tried again.
  */
 final class ReplicaRoute extends PartitionRoute {
     private final OptionalInt preferredNode;
@@ -75,6 +76,7 @@ final class ReplicaRoute extends PartitionRoute {
         }
         List<Integer> replicas = new ArrayList<>(order);
         replicas.retainAll(placement.nodeIds());
+        replicas.sort(Comparator.comparing(nodeId -> !cluster.isNear(nodeId)));
         int preferred = preferredNode.isPresent() ? replicas.indexOf(preferredNode.getAsInt()) : -1;
         if (preferred > 0) {
             Collections.rotate(replicas.subList(0, preferred + 1), 1);

@@ -177,6 +177,7 @@ final class TopicLookup {
     private void ask(NodeConnection node, boolean aboutNodes) {
         if (aboutNodes || !cluster.isDescribed() || missingAddress) {
             missingAddress = false;
+            long askedNanos = cluster.loop().nanoTime();
             node.unary(
                     tasks,
                     ClusterServiceGrpc.getDescribeClusterMethod(),
@@ -188,7 +189,7 @@ final class TopicLookup {
                     new NodeConnection.Answer<DescribeClusterResponse>() {
                         @Override
                         public void onAnswer(DescribeClusterResponse response) {
-                            cluster.merge(response, node);
+                            cluster.merge(response, node, askedNanos);
                             Optional<Topic> found = response.getTopicsList().stream()
                                     .filter(each -> each.getName().equals(topic))
                                     .findFirst();

@@ -37,7 +37,7 @@ class LeaderWatchTest {
     private final LeaderWatch watch = loop.await(loop.call(() -> {
         NodeConnection first =
                 view.connection(HostAndPort.parse(nodes.node(1).address()).toString());
-        view.merge(nodes.describe(1), first);
+        view.merge(nodes.describe(1), first, 0);
         return new LeaderWatch(view, FakeCluster.TOPIC, 0, tasks, SILENCE, SILENCE);
     }));
 

@@ -44,7 +44,7 @@ class ReplicaWatchTest {
         loop.await(loop.call(() -> {
             NodeConnection first =
                     view.connection(HostAndPort.parse(nodes.node(1).address()).toString());
-            view.merge(nodes.describe(1), first);
+            view.merge(nodes.describe(1), first, 0);
             return first;
         }));
     }

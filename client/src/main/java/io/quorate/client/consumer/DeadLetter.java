@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.consumer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.quorate.client.LogRecord;
+import io.quorate.client.LogRecord.Header;
+import io.quorate.client.ReceivedRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * A record that a consumer has given up, and why. In its topic it has the key, value, time and headers of the original.
+ * Seven headers with text follow those: {@code quorate.dead.topic}, {@code .partition}, {@code .offset}, {@code .group},
+ * {@code .reason}, {@code .attempts} and {@code .cause}.
+ *
+ * @param origin   the partition that has the original at {@code offset}
+ * @param group    the consumer group; empty for a consumer without one
+ * @param attempts how often the last owner of the partition has called the handler
+ * @param cause    the last exception and its causes, cut to {@link #MAX_CAUSE_LENGTH} characters
+ * @param original the record as it was in its partition
+ */
+public record DeadLetter(
+        TopicPartition origin,
+        long offset,
+        Optional<String> group,
+        Reason reason,
+        int attempts,
+        String cause,
+        LogRecord original) {
+    public enum Reason {
+        /** The handler has thrown. */
+        FAILED,
+        /** The record has outlived its time to live. */
+        EXPIRED
+    }
+
+    public static final int MAX_CAUSE_LENGTH = 1_000;
+
+    /** The header of a record that was sent back. Its value names the group that had given it up, or is empty. */
+    public static final String RESENT_FOR = "quorate.resent-for";
+
+    private static final List<String> HEADERS = List.of(
+            "quorate.dead.topic",
+            "quorate.dead.partition",
+            "quorate.dead.offset",
+            "quorate.dead.group",
+            "quorate.dead.reason",
+            "quorate.dead.attempts",
+            "quorate.dead.cause");
+
+    public DeadLetter {
+        if (cause.length() > MAX_CAUSE_LENGTH) {
+            int end = MAX_CAUSE_LENGTH - "...".length();
+            cause = cause.substring(0, Character.isHighSurrogate(cause.charAt(end - 1)) ? end - 1 : end) + "...";
+        }
+    }
+
+    /** The dead letter for a record that is given up. */
+    public static DeadLetter of(
+            ConsumedRecord record, Optional<String> group, Reason reason, int attempts, String cause) {
+        LogRecord original = copy(record.received(), record.headers());
+        return new DeadLetter(record.partition(), record.offset(), group, reason, attempts, cause, original);
+    }
+
+    /** Reads a record of a dead-letter topic. Empty unless it ends with the headers of a dead letter. */
+    public static Optional<DeadLetter> from(ReceivedRecord record) {
+        List<Header> headers = record.headers();
+        int own = headers.size() - HEADERS.size();
+        List<Header> added = headers.subList(Math.max(0, own), headers.size());
+        if (!added.stream().map(Header::name).toList().equals(HEADERS)) {
+            return Optional.empty();
+        }
+        List<String> texts =
+                added.stream().map(header -> new String(header.value(), UTF_8)).toList();
+        try {
+            return Optional.of(new DeadLetter(
+                    new TopicPartition(texts.get(0), Integer.parseInt(texts.get(1))),
+                    Long.parseLong(texts.get(2)),
+                    Optional.of(texts.get(3)).filter(name -> !name.isEmpty()),
+                    Reason.valueOf(texts.get(4).toUpperCase(Locale.ROOT)),
+                    Integer.parseInt(texts.get(5)),
+                    texts.get(6),
+                    copy(record, headers.subList(0, own))));
+        } catch (IllegalArgumentException malformed) {
+            return Optional.empty();
+        }
+    }
+
+    @SuppressWarnings("NullAway") // it misses that the constructor of a compiled LogRecord takes a null value
+    private static LogRecord copy(ReceivedRecord record, List<Header> headers) {
+        return new LogRecord(
+                record.key(), record.hasValue() ? record.value() : null, headers, record.timestampMillis());
+    }
+
+    /** The record for the dead-letter topic. */
+    public LogRecord toRecord() {
+        List<String> texts = List.of(
+                origin.topic(),
+                Integer.toString(origin.partition()),
+                Long.toString(offset),
+                group.orElse(""),
+                reason.name().toLowerCase(Locale.ROOT),
+                Integer.toString(attempts),
+                cause);
+        List<Header> headers = new ArrayList<>(original.headers());
+        for (int i = 0; i < HEADERS.size(); i++) {
+            headers.add(new Header(HEADERS.get(i), texts.get(i).getBytes(UTF_8)));
+        }
+        return originalWith(headers);
+    }
+
+    /** The record to send back to the topic of its origin: the original, with one header {@link #RESENT_FOR}. */
+    public LogRecord toResend() {
+        List<Header> headers = new ArrayList<>(original.headers());
+        headers.removeIf(header -> header.name().equals(RESENT_FOR));
+        headers.add(new Header(RESENT_FOR, group.orElse("").getBytes(UTF_8)));
+        return originalWith(headers);
+    }
+
+    @SuppressWarnings("NullAway") // as in copy
+    private LogRecord originalWith(List<Header> headers) {
+        return new LogRecord(original.key(), original.value(), headers, original.timestampMillis());
+    }
+}

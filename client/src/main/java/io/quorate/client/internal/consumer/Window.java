@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.internal.consumer;
+
+import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.consumer.ConsumedRecord;
+import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The records that were taken from one cursor and are not finished. It knows which of them may be handled next, and
+ * keeps the offsets of the claim at the first one. So no commit passes unfinished work. Polling thread only.
+ */
+final class Window {
+    /** The key of all records, if the whole partition is handled in order. */
+    private static final ByteBuffer WHOLE_PARTITION = ByteBuffer.allocate(0);
+
+    private final Cursor cursor;
+    private final boolean byKey;
+    /** In the order of their offsets. */
+    private final Set<Task> unfinished = new LinkedHashSet<>();
+
+    private final Map<ByteBuffer, Task> lastOfKey = new HashMap<>();
+    /** The lowest offset comes first, since the commit waits for it. */
+    private final Queue<Task> ready = new PriorityQueue<>(Comparator.comparingLong(Task::offset));
+
+    /** The offset after the last record that was taken. */
+    private long takenEnd;
+    /** The offset after the highest record that was started. */
+    private long startedEnd;
+
+    private long bytes;
+    /** A seek that waits until all records before {@code startedEnd} are finished. */
+    private Optional<Position> seek = Optional.empty();
+
+    Window(Cursor cursor, boolean byKey) {
+        this.cursor = cursor;
+        this.byKey = byKey;
+    }
+
+    Cursor cursor() {
+        return cursor;
+    }
+
+    Claim claim() {
+        return cursor.claim();
+    }
+
+    void add(ConsumedRecord record) {
+        // A copy, since the handler gets the array.
+        ByteBuffer key =
+                byKey ? record.key().map(held -> ByteBuffer.wrap(held.clone())).orElse(null) : WHOLE_PARTITION;
+        Task task = new Task(this, record, key);
+        Task previous = key == null ? null : lastOfKey.put(key, task);
+        if (previous == null) {
+            ready.add(task);
+        } else {
+            previous.next = task;
+        }
+        unfinished.add(task);
+        takenEnd = record.offset() + 1;
+        bytes += task.bytes;
+    }
+
+    boolean hasReady() {
+        return !ready.isEmpty();
+    }
+
+    /** @param holesOnly whether to start no record beyond those that were started */
+    @Nullable
+    Task start(boolean holesOnly) {
+        Task task = ready.peek();
+        if (task == null || ((holesOnly || seek.isPresent()) && task.offset() >= startedEnd)) {
+            return null;
+        }
+        startedEnd = Math.max(startedEnd, task.offset() + 1);
+        return ready.remove();
+    }
+
+    void retry(Task task) {
+        ready.add(task);
+    }
+
+    /** The handler will not get this record again, so the next one of its key may follow. */
+    void release(Task task) {
+        if (task.next != null) {
+            ready.add(task.next);
+            task.next = null;
+        } else if (task.key != null) {
+            lastOfKey.remove(task.key, task);
+        }
+    }
+
+    void finish(Task task) {
+        unfinished.remove(task);
+        bytes -= task.bytes;
+        claim().onFinished(firstOffset());
+    }
+
+    private long firstOffset() {
+        return unfinished.isEmpty() ? takenEnd : unfinished.iterator().next().offset();
+    }
+
+    boolean isEmpty() {
+        return unfinished.isEmpty();
+    }
+
+    /** Whether fetching the records again would repeat no work. */
+    boolean isUntouched() {
+        return firstOffset() >= startedEnd;
+    }
+
+    /** How many records lie between the first unfinished one and the end of those that were taken. */
+    long span() {
+        return takenEnd - firstOffset();
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    void seekLater(Position position) {
+        seek = Optional.of(position);
+    }
+
+    Optional<Position> seek() {
+        return seek;
+    }
+}
