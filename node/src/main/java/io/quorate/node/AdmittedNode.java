@@ -25,6 +25,8 @@ import io.quorate.node.cluster.metadata.Leaders;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.Peers;
+import io.quorate.node.cluster.report.CaughtUpCheck;
+import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.cluster.security.runtime.AccessHistory;
 import io.quorate.node.cluster.security.runtime.LocalSecurity;
 import io.quorate.node.cluster.security.runtime.SecurityDuties;
@@ -60,6 +62,7 @@ import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
@@ -123,6 +126,7 @@ final class AdmittedNode {
     private final ConsumerGroups groups;
     private final RequestRouter router;
     private final SecurityDuties duties;
+    private final Sources sources;
 
     private State state = State.ACTIVE;
     private long stampedNanos;
@@ -196,7 +200,7 @@ final class AdmittedNode {
                 () -> contacts.others().size() + 1);
         FlightRecorder recorder = FlightRecorder.open(
                 loop, time, seams.disk(), dataDirectory, settings.maxEventBytes(), background, seams.readExecutor());
-        journal = new NodeJournal(loop, time, recorder, this::nameOf);
+        journal = new NodeJournal(loop, time, recorder, this::nameOf, this::offsetAt);
         ReplicaObserver observer = new BothObservers(
                 seams.observer(), new BothObservers(journal.observer(), new MissingEntries(onEntriesMissing)));
 
@@ -282,36 +286,51 @@ final class AdmittedNode {
                 disk,
                 settings.raft().electionTimeoutTicks(),
                 all::members,
-                () -> gossip.changes() + metadata.replica().appliedIndex());
+                () -> gossip.changes() + metadata.replica().appliedIndex(),
+                node -> registry().maintenance().isDrained(node.value()));
         ticks = new NodeTicks(
                 loop, settings.tickMillis(), time, disk, ticked, balancer, liveness, peers::isUp, gossip::tellAll);
         scrubber =
                 new Scrubber(loop, background, disk, turns.flushes(), observer, scrubs, all::running, settings.scrub());
+        ClusterDescription description = new ClusterDescription(
+                settings,
+                metadata,
+                replicas,
+                leaders,
+                peers,
+                disk,
+                scrubber,
+                journal.lag(),
+                time,
+                guard::absence,
+                security::view,
+                warnings);
         router = new RequestRouter(
                 loop,
+                settings.clusterId(),
                 self,
                 metadata,
                 replicas,
                 locator,
-                new ClusterDescription(
-                        settings,
-                        metadata,
-                        replicas,
-                        leaders,
-                        peers,
-                        disk,
-                        scrubber,
-                        journal.lag(),
-                        time,
-                        guard::absence,
-                        security::view,
-                        warnings),
+                description,
                 recorder,
                 time,
                 new ObservedRequests(loop.clock(), observer),
                 groups.api(),
-                security);
+                security,
+                new CaughtUpCheck(self, loop.clock(), metadata, replicas, leaders, peers));
         duties = security.begin(context, metadata, questions, history, router::openInternal, seams.prng());
+        sources = new Sources(
+                questions,
+                peers,
+                metadata,
+                leaders,
+                replicas,
+                recorder,
+                description::topic,
+                description::withLag,
+                groups::coordinators,
+                this::isWithdrawn);
     }
 
     private MetadataService openRegistry(
@@ -338,6 +357,16 @@ final class AdmittedNode {
 
     NodeApi api() {
         return router;
+    }
+
+    Sources sources() {
+        return sources;
+    }
+
+    private OptionalLong offsetAt(long groupId, long index) {
+        return replicas.replica(groupId)
+                .map(replica -> replica.core().offsetAt(index))
+                .orElse(OptionalLong.empty());
     }
 
     int replicaCount() {

@@ -113,7 +113,8 @@ final class ClusterDescription {
                     standing(node),
                     peers.featureLevel(node),
                     trouble(node),
-                    kafkaAddress(metadata.registry(), peers, node)));
+                    kafkaAddress(metadata.registry(), peers, node),
+                    peers.zoneOf(node, metadata.registry())));
         }
         List<ClusterView.TopicView> topics = new ArrayList<>();
         List<ClusterView.TopicView> internalTopics = new ArrayList<>();
@@ -134,8 +135,16 @@ final class ClusterDescription {
                 Optional.of(time.view()),
                 internalTopics,
                 security.get(),
-                Stream.concat(warnings.all().stream(), missingKafkaPorts(nodes).stream())
+                Stream.of(warnings.all().stream(), missingKafkaPorts(nodes).stream(), drains(nodes))
+                        .flatMap(Function.identity())
                         .toList());
+    }
+
+    private Stream<String> drains(List<ClusterView.NodeView> nodes) {
+        return nodes.stream()
+                .map(ClusterView.NodeView::nodeId)
+                .filter(metadata.registry().maintenance()::isDrained)
+                .map(node -> "node " + node + " is drained; `quorate node undrain " + node + "` lets it lead again");
     }
 
     /** Counts only nodes that have reported their ports. */
@@ -170,12 +179,14 @@ final class ClusterDescription {
 
     private ClusterView.Standing standing(NodeId node) {
         NodeRecord record = metadata.registry().nodes().get(node);
+        boolean lost =
+                absences.apply(node).filter(absence -> absence != Absence.NEW).isPresent();
         if (record == null) {
-            return absences.apply(node).isPresent() ? ClusterView.Standing.LOST : ClusterView.Standing.ACTIVE;
+            return lost ? ClusterView.Standing.LOST : ClusterView.Standing.ACTIVE;
         }
         return switch (record.state()) {
             case ADDED -> ClusterView.Standing.ADDED;
-            case ACTIVE -> absences.apply(node).isPresent() ? ClusterView.Standing.LOST : ClusterView.Standing.ACTIVE;
+            case ACTIVE -> lost ? ClusterView.Standing.LOST : ClusterView.Standing.ACTIVE;
             case LEAVING -> ClusterView.Standing.LEAVING;
             case REMOVED -> ClusterView.Standing.REMOVED;
         };
@@ -194,7 +205,7 @@ final class ClusterDescription {
                 .orElse("");
     }
 
-    private ClusterView.GroupView withLag(ClusterView.GroupView group) {
+    ClusterView.GroupView withLag(ClusterView.GroupView group) {
         return group.followers().isEmpty()
                 ? group
                 : group.withFollowers(group.followers().stream()
@@ -218,7 +229,11 @@ final class ClusterDescription {
                     nodeIds(partition.joining())));
         }
         return new ClusterView.TopicView(
-                topic.name(), topic.replicationFactor(), settingsInEffect(settings, topic), partitions);
+                topic.name(),
+                topic.replicationFactor(),
+                settingsInEffect(settings, topic),
+                partitions,
+                topic.earlierPartitionCounts());
     }
 
     Topology.Leader leaderOf(long groupId) {

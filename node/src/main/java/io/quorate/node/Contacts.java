@@ -60,6 +60,7 @@ final class Contacts {
                 settings.clientAddress(),
                 settings.ownPeerAddress(),
                 settings.kafkaAddress(),
+                settings.zone(),
                 incarnation,
                 // With a copied or outdated directory, the node claims no admission. It asks its peers instead.
                 now.origin() == PeerMessage.Origin.ORIGINAL ? records.durable().admission() : OptionalInt.empty(),

@@ -30,11 +30,16 @@ final class NodeJournal {
     private EventLoop.Timer timer = () -> {};
 
     /** @param names returns a readable name for a group id */
-    NodeJournal(GuardedLoop loop, ClusterClock time, FlightRecorder recorder, LongFunction<String> names) {
+    NodeJournal(
+            GuardedLoop loop,
+            ClusterClock time,
+            FlightRecorder recorder,
+            LongFunction<String> names,
+            EventObserver.Offsets offsets) {
         this.loop = loop;
         this.recorder = recorder;
         this.refusals = new RefusalCounts(loop, recorder);
-        this.observer = new EventObserver(recorder, refusals, names);
+        this.observer = new EventObserver(recorder, refusals, names, offsets, loop.clock());
         this.lag = new FollowerLag(loop.clock(), recorder);
         this.time = time;
         this.clocks = new ClockWatch(recorder);

@@ -6,6 +6,7 @@ import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.NodeWarnings;
+import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.replication.disk.DiskWarnings;
@@ -89,6 +90,8 @@ public final class NodeRuntime {
     private final SecuritySetup setup;
     private final NodeWarnings warnings;
 
+    private Consumer<Sources> onAdmitted = sources -> {};
+
     /** Null until {@link #start} has read the data directory. */
     private @Nullable StartedNode started;
 
@@ -108,6 +111,11 @@ public final class NodeRuntime {
         }
     }
 
+    /** Hands the parts for the node's reports to the listener once the node is admitted. Call it before {@link #start}. */
+    public void whenAdmitted(Consumer<Sources> listener) {
+        onAdmitted = listener;
+    }
+
     /**
      * Locks and checks the data directory, recovers the registry and starts the transport. Replicas of partitions open
      * later, as the registry is applied. Call it once: on the event loop, or before the loop runs a task of this node.
@@ -124,7 +132,7 @@ public final class NodeRuntime {
         try {
             DiskWarnings.raise(warnings, seams.disk(), directory, settings.logStore());
             // Assigned first, because the transport may ask for the disk id while it starts.
-            started = new StartedNode(settings, seams, setup, directory, warnings);
+            started = new StartedNode(settings, seams, setup, directory, warnings, onAdmitted);
             started.start();
         } catch (RuntimeException e) {
             unlock(directory);

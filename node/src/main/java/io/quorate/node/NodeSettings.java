@@ -32,6 +32,7 @@ import java.util.SortedMap;
  * @param fileRoom how many partitions the limit on open files allows
  * @param groups the times and sizes of consumer groups
  * @param kafkaAddress the address (host:port) that this node announces for Kafka's clients; empty if that port is off
+ * @param zone this node's zone; empty if it has none
  */
 public record NodeSettings(
         String clusterId,
@@ -51,7 +52,8 @@ public record NodeSettings(
         boolean joins,
         FileRoom fileRoom,
         GroupSettings groups,
-        String kafkaAddress) {
+        String kafkaAddress,
+        String zone) {
     /** Leaves room for the rest of a message within the 4 MiB that gRPC clients accept by default. */
     public static final int DEFAULT_MAX_BATCH_BYTES = (4 << 20) - (64 << 10);
 
@@ -61,7 +63,7 @@ public record NodeSettings(
     public static final long DEFAULT_MAX_UNREAD_BYTES = 128 << 20;
     public static final long DEFAULT_MAX_EVENT_BYTES = 4 << 20;
 
-    /** Creates settings without a limit on open files or a Kafka port, and with the defaults for consumer groups. */
+    /** Creates settings without a limit on open files, a Kafka port or a zone, and with the defaults for consumer groups. */
     public NodeSettings(
             String clusterId,
             NodeId nodeId,
@@ -96,6 +98,7 @@ public record NodeSettings(
                 joins,
                 FileRoom.UNLIMITED,
                 GroupSettings.DEFAULT,
+                "",
                 "");
     }
 
@@ -144,23 +147,32 @@ public record NodeSettings(
     }
 
     public NodeSettings with(FileRoom room) {
-        return with(peerAddresses, clientAddress, room, groups, kafkaAddress);
+        return with(peerAddresses, clientAddress, room, groups, kafkaAddress, zone);
     }
 
     public NodeSettings with(GroupSettings otherGroups) {
-        return with(peerAddresses, clientAddress, fileRoom, otherGroups, kafkaAddress);
+        return with(peerAddresses, clientAddress, fileRoom, otherGroups, kafkaAddress, zone);
     }
 
     public NodeSettings withAddresses(SortedMap<NodeId, String> peers, String client) {
-        return with(peers, client, fileRoom, groups, kafkaAddress);
+        return with(peers, client, fileRoom, groups, kafkaAddress, zone);
     }
 
     public NodeSettings withKafkaAddress(String kafka) {
-        return with(peerAddresses, clientAddress, fileRoom, groups, kafka);
+        return with(peerAddresses, clientAddress, fileRoom, groups, kafka, zone);
+    }
+
+    public NodeSettings withZone(String otherZone) {
+        return with(peerAddresses, clientAddress, fileRoom, groups, kafkaAddress, otherZone);
     }
 
     private NodeSettings with(
-            SortedMap<NodeId, String> peers, String client, FileRoom room, GroupSettings otherGroups, String kafka) {
+            SortedMap<NodeId, String> peers,
+            String client,
+            FileRoom room,
+            GroupSettings otherGroups,
+            String kafka,
+            String otherZone) {
         return new NodeSettings(
                 clusterId,
                 nodeId,
@@ -179,6 +191,7 @@ public record NodeSettings(
                 joins,
                 room,
                 otherGroups,
-                kafka);
+                kafka,
+                otherZone);
     }
 }

@@ -3,6 +3,7 @@ package io.quorate.node;
 
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.AppendTrace;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeEvent;
 import io.quorate.node.api.ReadSink;
@@ -17,6 +18,7 @@ import io.quorate.wire.BatchHeader;
 import io.quorate.wire.RecordBatch;
 import java.util.List;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /** Reports the answers to client requests to an observer. Costs one small object per batch. Event loop only. */
 final class ObservedRequests {
@@ -106,6 +108,11 @@ final class ObservedRequests {
             this.sizeBytes = sizeBytes;
             this.begunNanos = begunNanos;
             this.listener = listener;
+        }
+
+        @Override
+        public @Nullable AppendTrace sampledTrace() {
+            return listener.sampledTrace();
         }
 
         @Override

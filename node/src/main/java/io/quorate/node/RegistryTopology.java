@@ -39,6 +39,21 @@ record RegistryTopology(MetadataService metadata, Peers peers, ClusterDescriptio
     }
 
     @Override
+    public String zoneOf(int nodeId) {
+        return nodeId < 1 ? "" : peers.zoneOf(new NodeId(nodeId), metadata.registry());
+    }
+
+    @Override
+    public List<Integer> replicasInContact(long groupId) {
+        return metadata.registry().partition(groupId).stream()
+                .flatMap(partition -> partition.replicas().stream()
+                        .filter(node ->
+                                peers.takesPart(node) && !partition.joining().contains(node)))
+                .map(NodeId::value)
+                .toList();
+    }
+
+    @Override
     public long groupIdOf(String topic, int partition) {
         Optional<TopicState> found = metadata.registry().topic(topic);
         return found.isPresent()

@@ -7,12 +7,12 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventPage;
 import io.quorate.node.api.EventQuery;
 import io.quorate.node.api.FoundOffset;
+import io.quorate.node.api.Freshness;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.NodeEvent;
-import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
@@ -20,6 +20,7 @@ import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.SessionRefusals;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.api.Topology;
@@ -28,6 +29,7 @@ import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.report.CaughtUpCheck;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
@@ -41,6 +43,7 @@ import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.NodeId;
+import io.quorate.wire.session.SessionToken;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -63,6 +66,10 @@ final class RequestRouter implements NodeApi {
 
     private final GuardedLoop loop;
     private final NodeId self;
+
+    /** This cluster, as session tokens name it. */
+    private final int cluster;
+
     private final MetadataService metadata;
     private final LocalReplicas replicas;
     private final LeaderLocator locator;
@@ -73,10 +80,12 @@ final class RequestRouter implements NodeApi {
     private final ObservedRequests requests;
     private final GroupApi consumerGroups;
     private final Security security;
+    private final CaughtUpCheck caughtUp;
     private boolean shuttingDown;
 
     RequestRouter(
             GuardedLoop loop,
+            String clusterId,
             NodeId self,
             MetadataService metadata,
             LocalReplicas replicas,
@@ -86,9 +95,11 @@ final class RequestRouter implements NodeApi {
             ClusterClock time,
             ObservedRequests requests,
             GroupApi consumerGroups,
-            Security security) {
+            Security security,
+            CaughtUpCheck caughtUp) {
         this.loop = loop;
         this.self = self;
+        this.cluster = SessionToken.clusterOf(clusterId);
         this.metadata = metadata;
         this.replicas = replicas;
         this.locator = locator;
@@ -99,6 +110,7 @@ final class RequestRouter implements NodeApi {
         this.requests = requests;
         this.consumerGroups = consumerGroups;
         this.security = security;
+        this.caughtUp = caughtUp;
     }
 
     /** From now on, requests about topics and changes of the cluster are refused. */
@@ -126,37 +138,38 @@ final class RequestRouter implements NodeApi {
 
     @Override
     public Result<ReadSession> read(TopicPartition partition, ReadSpec spec, ReadSink sink) {
-        return requests.answered(guarded(() -> withReplica(
+        return requests.answered(guarded(() -> withReadable(
                 partition,
+                spec.freshness().session(),
                 replica -> replica.read(spec, requests.observe(replica.name().groupId(), sink)))));
     }
 
     @Override
-    public void tail(TopicPartition partition, ReadConsistency consistency, Consumer<Result<Marks>> answer) {
+    public void tail(TopicPartition partition, Freshness freshness, Consumer<Result<Marks>> answer) {
         ask(
-                requests.answered(findReplica(partition)),
+                requests.answered(findReplica(partition, freshness.session())),
                 answer,
-                replica -> replica.run(asked -> asked.tail(consistency, marks -> tell(answer, marks))));
+                replica -> replica.run(asked -> asked.tail(freshness, marks -> tell(answer, marks))));
     }
 
     @Override
     public void findOffset(
             TopicPartition partition,
             long appendTimeMillis,
-            ReadConsistency consistency,
+            Freshness freshness,
             Consumer<Result<FoundOffset>> answer) {
         ask(
-                requests.answered(findReplica(partition)),
+                requests.answered(findReplica(partition, freshness.session())),
                 answer,
                 replica -> replica.run(
-                        asked -> asked.findOffset(appendTimeMillis, consistency, offset -> tell(answer, offset))));
+                        asked -> asked.findOffset(appendTimeMillis, freshness, offset -> tell(answer, offset))));
     }
 
     @Override
     public void findRecord(
             TopicPartition partition, RecordSearch search, Consumer<Result<Optional<RecordSearch.Match>>> answer) {
         ask(
-                requests.answered(findReplica(partition)),
+                requests.answered(findReplica(partition, SessionToken.EMPTY)),
                 answer,
                 replica -> replica.run(asked -> asked.findRecord(search, match -> tell(answer, match))));
     }
@@ -178,8 +191,8 @@ final class RequestRouter implements NodeApi {
         ask(found, answer, hosted -> hosted.replica().acceptLoss(gone, lost -> tell(answer, lost)));
     }
 
-    private Result<PartitionReplica> findReplica(TopicPartition partition) {
-        return guarded(() -> withReplica(partition, Result.Ok::new));
+    private Result<PartitionReplica> findReplica(TopicPartition partition, SessionToken session) {
+        return guarded(() -> withReadable(partition, session, Result.Ok::new));
     }
 
     /** Runs the request if the replica was found, and answers with the refusal otherwise. */
@@ -232,11 +245,20 @@ final class RequestRouter implements NodeApi {
             // The preference may have changed a moment ago.
             whenCurrent(() -> answer.accept(guarded(() -> withReplica(elect.partition(), replica -> metadata.registry()
                     .findPartition(elect.partition())
-                    .flatMap(state -> LeaderBalancer.handOverNow(
-                            replica.replica(), state.replicas().get(0)))))));
+                    .flatMap(state -> elect(replica, state.replicas().get(0)))))));
         } else {
             change(answer, () -> metadata.change(change, result -> tell(answer, result)));
         }
+    }
+
+    private Result<ClusterChange.Accepted> elect(PartitionReplica replica, NodeId preferred) {
+        return metadata.registry().maintenance().isDrained(preferred.value())
+                ? new Result.Refused<>(Refusal.of(
+                                Reason.CHANGE_REFUSED,
+                                "node " + preferred.value() + " is drained; `quorate node undrain " + preferred.value()
+                                        + "` lets it lead")
+                        .with("node", preferred.value()))
+                : LeaderBalancer.handOverNow(replica.replica(), preferred);
     }
 
     @Override
@@ -262,6 +284,25 @@ final class RequestRouter implements NodeApi {
             boolean unsure = !current && mayBeNew(partition);
             tell(then, unsure ? Optional.of(PartitionRefusals.mayBeNew(partition)) : Optional.empty());
         }));
+    }
+
+    @Override
+    public void whenKnown(TopicPartition partition, SessionToken session, Consumer<Optional<Refusal>> then) {
+        if (loop.halted() || whyNoRegistry().isPresent() || !session.fits(cluster) || knowsTopicsOf(session)) {
+            whenKnown(partition, then);
+            return;
+        }
+        loop.run(() -> metadata.whenCurrent(NEW_TOPIC_MILLIS, current -> {
+            if (knowsTopicsOf(session)) {
+                tell(next -> whenKnown(partition, next), then);
+            } else {
+                tell(then, Optional.of(current ? SessionRefusals.unknownTopic() : SessionRefusals.topicNotHeardOf()));
+            }
+        }));
+    }
+
+    private boolean knowsTopicsOf(SessionToken session) {
+        return metadata.registry().hasGiven(session.newestGroupId());
     }
 
     /** Whether the partition may have been created by an entry that this node has not applied yet. */
@@ -368,9 +409,25 @@ final class RequestRouter implements NodeApi {
                 && security.whyStale().isEmpty();
     }
 
+    @Override
+    public boolean isCaughtUp() {
+        return isReady() && loop.call(caughtUp::check);
+    }
+
     private <T> Result<T> withWritable(TopicPartition partition, Function<PartitionReplica, Result<T>> request) {
         Optional<Refusal> badName = TopicName.checkChangeable(partition.topic());
         return withOpenReplica(partition, badName.isPresent() ? badName : whyNoRegistry(), request);
+    }
+
+    private <T> Result<T> withReadable(
+            TopicPartition partition, SessionToken session, Function<PartitionReplica, Result<T>> request) {
+        if (!session.fits(cluster)) {
+            return new Result.Refused<>(SessionRefusals.otherCluster());
+        }
+        // The session may have written to a newer topic of this name than the one that this node knows.
+        return knowsTopicsOf(session)
+                ? withReplica(partition, request)
+                : new Result.Refused<>(SessionRefusals.topicNotHeardOf());
     }
 
     private <T> Result<T> withReplica(TopicPartition partition, Function<PartitionReplica, Result<T>> request) {

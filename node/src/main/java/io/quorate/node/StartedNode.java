@@ -24,6 +24,7 @@ import io.quorate.node.cluster.metadata.Change;
 import io.quorate.node.cluster.metadata.Gossip;
 import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.Peers;
+import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.cluster.security.runtime.LocalSecurity;
@@ -80,6 +81,7 @@ final class StartedNode implements Transport.Receiver {
     private final NodeWarnings warnings;
     private final FounderWatch founder;
     private final SetAsideWarning setAside;
+    private final Consumer<Sources> onAdmitted;
     private Candidacy candidacy;
 
     /** The {@link AdmittedNode}'s while the node can serve, and otherwise one that refuses. */
@@ -96,7 +98,13 @@ final class StartedNode implements Transport.Receiver {
 
     /** Reads the file of known peers. Blocks. */
     StartedNode(
-            NodeSettings settings, Seams seams, SecuritySetup setup, DataDirectory directory, NodeWarnings warnings) {
+            NodeSettings settings,
+            Seams seams,
+            SecuritySetup setup,
+            DataDirectory directory,
+            NodeWarnings warnings,
+            Consumer<Sources> onAdmitted) {
+        this.onAdmitted = onAdmitted;
         this.settings = settings;
         this.seams = seams;
         this.directory = directory;
@@ -119,7 +127,8 @@ final class StartedNode implements Transport.Receiver {
                 settings.clientAddress(),
                 directory.incarnation(),
                 settings.ownPeerAddress(),
-                settings.kafkaAddress()));
+                settings.kafkaAddress(),
+                settings.zone()));
         peers.onFeatureLevel(self, Feature.HIGHEST_LEVEL);
 
         contacts = new Contacts(
@@ -342,6 +351,7 @@ final class StartedNode implements Transport.Receiver {
             admitted = node;
             node.start();
             api = node.api();
+            onAdmitted.accept(node.sources());
         } catch (UnreadableLogException unreadable) {
             throw new StorageException(
                     seams.dataDirectory(), "this release cannot read the cluster's registry", unreadable);

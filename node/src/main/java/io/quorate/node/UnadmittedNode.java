@@ -7,12 +7,12 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventPage;
 import io.quorate.node.api.EventQuery;
 import io.quorate.node.api.FoundOffset;
+import io.quorate.node.api.Freshness;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.NodeWarnings;
-import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
@@ -76,7 +76,7 @@ final class UnadmittedNode implements NodeApi {
     }
 
     @Override
-    public void tail(TopicPartition partition, ReadConsistency consistency, Consumer<Result<Marks>> answer) {
+    public void tail(TopicPartition partition, Freshness freshness, Consumer<Result<Marks>> answer) {
         answer.accept(refused());
     }
 
@@ -84,7 +84,7 @@ final class UnadmittedNode implements NodeApi {
     public void findOffset(
             TopicPartition partition,
             long appendTimeMillis,
-            ReadConsistency consistency,
+            Freshness freshness,
             Consumer<Result<FoundOffset>> answer) {
         answer.accept(refused());
     }
@@ -153,7 +153,8 @@ final class UnadmittedNode implements NodeApi {
                         ClusterView.Standing.ACTIVE,
                         peers.featureLevel(node),
                         node.equals(settings.nodeId()) ? why.get() : "",
-                        node.equals(settings.nodeId()) ? settings.kafkaAddress() : "")));
+                        node.equals(settings.nodeId()) ? settings.kafkaAddress() : "",
+                        node.equals(settings.nodeId()) ? settings.zone() : "")));
         ClusterView.GroupView metadata = new ClusterView.GroupView(
                 0,
                 "",

@@ -43,7 +43,7 @@ record ConfigEdits(List<Edit> edits, boolean replacesAll) {
 
     /** Returns only the settings that differ, so that repeating a retention needs no right to delete. */
     Result<Map<String, String>> ofTopic(TopicSettings now) {
-        return changeOf(now.given(), (edit, change) -> {
+        return changeOf(TopicConfigs.visible(now), (edit, change) -> {
             TopicSetting<?> row = TopicConfigs.row(edit.name());
             change.put(
                     row.name(),

@@ -48,6 +48,8 @@ public final class TopicConfigs {
     static {
         ROWS.remove(TopicSetting.MAX_BATCH_BYTES.name());
         ROWS.put(MAX_MESSAGE_BYTES, TopicSetting.MAX_BATCH_BYTES);
+        // A tool that copies a topic to Kafka would fail at this name.
+        ROWS.remove(TopicSetting.LEADER_ZONE.name());
     }
 
     private TopicConfigs() {}
@@ -68,6 +70,13 @@ public final class TopicConfigs {
             }
         }
         return new Result.Ok<>(new TopicSettings.Change(values));
+    }
+
+    /** Returns those of the topic's own settings that Kafka's clients see, by Quorate's names. */
+    static Map<String, String> visible(TopicSettings settings) {
+        SortedMap<String, String> given = new TreeMap<>(settings.given());
+        given.keySet().retainAll(ROWS.values().stream().map(TopicSetting::name).toList());
+        return given;
     }
 
     static Refusal refusal(String name, @Nullable String text, IllegalArgumentException invalid) {

@@ -23,6 +23,7 @@ public final class FetchApis {
                 new TopicIds(host),
                 new Brokers(host),
                 new Elections(host.loop(), host.door()::topology),
+                host.settings().zone(),
                 new Budget(SESSION_BYTES));
         apis.add(FetchRequestData.class, 4, 18, request -> request.connection()
                 .state(Fetcher.class, connection -> new Fetcher(context, connection))

@@ -11,9 +11,11 @@ import io.quorate.node.seam.EventLoop;
 /**
  * The parts of a node that all its Fetch and ListOffsets requests share.
  *
+ * @param zone this node's; empty if it has none
  * @param sessions the heap of all fetch sessions
  */
-record FetchContext(Door door, EventLoop loop, TopicIds ids, Brokers brokers, Elections elections, Budget sessions) {
+record FetchContext(
+        Door door, EventLoop loop, TopicIds ids, Brokers brokers, Elections elections, String zone, Budget sessions) {
     /** Whether the records of the topic show the time of their append. */
     boolean hasLogAppendTime(String topic) {
         return door.topology()

@@ -41,7 +41,11 @@ final class FetchResponse {
         Optional<Marks> marks = failure.isPresent() ? Optional.empty() : partition.marks();
         List<LogEntry> entries = partition.take(roomBytes, served.isEmpty());
         boolean hasNewMarks = partition.tell(marks);
-        if (onlyNews && !hasNewMarks && entries.isEmpty() && failure.isEmpty()) {
+        if (onlyNews
+                && !hasNewMarks
+                && entries.isEmpty()
+                && failure.isEmpty()
+                && partition.nearReplica().isEmpty()) {
             return;
         }
         // There are no transactions, so every committed record is stable.
@@ -57,6 +61,7 @@ final class FetchResponse {
             roomBytes -= answer.records().sizeInBytes();
             served.add(partition);
         }
+        partition.nearReplica().ifPresent(answer::setPreferredReadReplica);
         failure.ifPresent(failed -> {
             answer.setErrorCode(failed.error().code());
             if (version >= FIRST_VERSION_WITH_HINTS) {
@@ -75,7 +80,8 @@ final class FetchResponse {
                     .add(new NodeEndpoint()
                             .setNodeId(broker.id())
                             .setHost(broker.host())
-                            .setPort(broker.port()));
+                            .setPort(broker.port())
+                            .setRack(broker.rack()));
         }
     }
 

@@ -2,6 +2,7 @@
 package io.quorate.kafka.fetch;
 
 import io.quorate.kafka.topics.Brokers;
+import io.quorate.node.api.Freshness;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
@@ -13,12 +14,14 @@ import io.quorate.node.door.stream.Decoder;
 import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.raft.log.LogEntry;
+import io.quorate.wire.session.SessionToken;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -31,10 +34,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The read does not confirm that this node still leads. Two errors would be harmful from a deposed leader, so the
  * read is opened once more behind the read barrier before them: OFFSET_OUT_OF_RANGE and UNKNOWN_LEADER_EPOCH.
+ *
+ * <p>A follower serves only clients of its own zone, and only while it can prove that it is not far behind. It never
+ * sends these two errors, but leaves the decision to the leader.
  */
 final class FetchedPartition {
     /** How long an unknown topic id waits for the registry. */
     private static final long NEW_TOPIC_MILLIS = 800;
+
+    /** How far a follower may be behind. It asks the leader twice within this time. */
+    private static final long FOLLOWER_BOUND_MILLIS = 3_000;
 
     /**
      * A request names a topic by its name or, from version 13, by its id. The other one is empty. Keys have an
@@ -80,6 +89,9 @@ final class FetchedPartition {
     private @Nullable Failure failure;
     private @Nullable Marks marks;
 
+    /** Where the response sends the client, instead of giving it records. */
+    private OptionalInt nearReplica = OptionalInt.empty();
+
     /** The marks that the session's client has. */
     private @Nullable Marks told;
 
@@ -105,6 +117,7 @@ final class FetchedPartition {
     /** Prepares for a new request. */
     void begin() {
         failure = null;
+        nearReplica = OptionalInt.empty();
         if (read == null) {
             return;
         }
@@ -113,12 +126,28 @@ final class FetchedPartition {
                 read.begun && marks != null && (fetchOffset < marks.lowWatermark() || leaderEpoch > marks.generation());
         if (fetchOffset != position || isOutdated) {
             close();
+        } else if (read.begun) {
+            redirectIfFar(read);
         }
     }
 
-    /** Opens the read, unless it is open or has failed. */
+    /** Only for a read that has begun, so the client may read the topic and its offset exists. */
+    private void redirectIfFar(Read begun) {
+        if (begun.consistency.needsLeader()) {
+            nearReplica = fetcher.redirect(topic, key.partition(), position);
+            if (nearReplica.isPresent()) {
+                close();
+            }
+        }
+    }
+
+    OptionalInt nearReplica() {
+        return nearReplica;
+    }
+
+    /** Opens the read, unless it is open, has failed, or the client is sent elsewhere. */
     void open() {
-        if (read == null && failure == null) {
+        if (read == null && failure == null && nearReplica.isEmpty()) {
             position = fetchOffset;
             new Read(ReadConsistency.UNCONFIRMED_LEADER, OptionalLong.empty()).start(true);
         }
@@ -302,8 +331,11 @@ final class FetchedPartition {
         }
 
         private void openAs(TopicPartition partition) {
+            Freshness freshness = consistency == ReadConsistency.BOUNDED
+                    ? Freshness.bounded(SessionToken.EMPTY, FOLLOWER_BOUND_MILLIS)
+                    : Freshness.of(consistency);
             ReadSpec follow =
-                    new ReadSpec(new ReadSpec.From.Offset(position), OptionalLong.empty(), 0, true, consistency);
+                    new ReadSpec(new ReadSpec.From.Offset(position), OptionalLong.empty(), 0, true, freshness);
             opened = fetcher.openRead(partition, follow, memory, this);
             if (read != this) {
                 cancel();
@@ -371,6 +403,9 @@ final class FetchedPartition {
             begun = true;
             lookAtMarks();
             if (marks == null || leaderEpoch <= marks.generation()) {
+                if (fetcher.hasRequest() && wanted) {
+                    redirectIfFar(this);
+                }
                 fetcher.onChange();
             } else if (consistency.isLinearizable()) {
                 fail(Errors.UNKNOWN_LEADER_EPOCH, Optional.empty());
@@ -451,6 +486,12 @@ final class FetchedPartition {
             long sinceNanos = begun ? fetcher.context.nanoTime() : heldSinceNanos.orElse(fetcher.context.nanoTime());
             if (isOutOfRange && (begun || !consistency.isLinearizable())) {
                 replaceBy(new Read(ReadConsistency.LEADER, OptionalLong.empty()));
+                return;
+            }
+            if (refusal.reason() == Reason.NOT_LEADER
+                    && consistency == ReadConsistency.UNCONFIRMED_LEADER
+                    && fetcher.isInOwnZone()) {
+                replaceBy(new Read(ReadConsistency.BOUNDED, OptionalLong.of(sinceNanos)));
                 return;
             }
             Runnable retry = () -> ifCurrent(

@@ -6,10 +6,13 @@ import io.quorate.kafka.wire.Request;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.Topology;
 import io.quorate.node.door.access.Actions;
 import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.seam.EventLoop;
+import io.quorate.node.text.PlainName;
+import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -51,10 +54,14 @@ final class Fetcher {
     private final Connection connection;
     private final FetchSession session;
     private final UnreadBudget.Account memory;
+    private final NearReplicas near = new NearReplicas();
     private final Runnable advance = this::advanceGuarded;
 
     /** Null between requests. */
     private @Nullable Request<FetchRequestData> request;
+
+    /** The {@code client.rack} of the latest request; empty if it has none. */
+    private String rack = "";
 
     private Wait wait = Wait.WITHIN_MAX_WAIT;
     private EventLoop.@Nullable Timer timer;
@@ -99,6 +106,8 @@ final class Fetcher {
         }
         long share = context.door().unread().limitBytes() / UNREAD_DIVISOR;
         maxBytes = Math.max(1, Math.min(asked.maxBytes(), Math.min(share, Math.max(RESPONSE_BYTES, asked.minBytes()))));
+        // A longer text is no zone, and is not worth keeping.
+        rack = asked.rackId().length() <= PlainName.MAX_CHARS ? asked.rackId() : "";
         session.limitLeftOut(maxBytes);
         wantedBytes = 0;
         session.partitions().forEach(partition -> wantedBytes += partition.bufferedBytes());
@@ -167,7 +176,7 @@ final class Fetcher {
             }
             filling |= partition.isOpen() && !partition.hasBegun() && !partition.isHeld();
             held |= partition.isHeld();
-            failed |= partition.failure().isPresent();
+            failed |= partition.failure().isPresent() || partition.nearReplica().isPresent();
         }
         if (request != null && (wait == Wait.OVER || (!filling && (failed || isDue(request.body(), held))))) {
             answer(request);
@@ -254,6 +263,27 @@ final class Fetcher {
     }
 
     // ---- the node, for the partitions
+
+    boolean hasRequest() {
+        return request != null;
+    }
+
+    /** Whether the client has named the zone of this node. */
+    boolean isInOwnZone() {
+        return !rack.isEmpty() && rack.equals(context.zone());
+    }
+
+    /** Returns the replica to which this node, as the leader, redirects the client; empty if it serves the client. */
+    OptionalInt redirect(String topic, int partition, long fetchOffset) {
+        Topology topology = rack.isEmpty() || context.zone().isEmpty() || isInOwnZone()
+                ? null
+                : context.door().topology().orElse(null);
+        if (topology == null) {
+            return OptionalInt.empty();
+        }
+        long groupId = topology.groupIdOf(topic, partition);
+        return near.choose(groupId, NearReplicas.candidates(topology, groupId, rack), fetchOffset, context.nanoTime());
+    }
 
     PartitionRead openRead(
             TopicPartition partition, ReadSpec spec, UnreadBudget.Account account, PartitionRead.Outlet outlet) {

@@ -79,7 +79,8 @@ final class ProduceAnswer {
                         .add(new NodeEndpoint()
                                 .setNodeId(broker.id())
                                 .setHost(broker.host())
-                                .setPort(broker.port()));
+                                .setPort(broker.port())
+                                .setRack(broker.rack()));
             }
         });
     }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Shows nodes as Kafka's brokers. A broker's id is the id of its node. Event loop only. */
 public final class Brokers {
@@ -22,8 +23,13 @@ public final class Brokers {
     /** Several times the nodes of a cluster, which may change their addresses. */
     private static final int MAX_PARSED = 64;
 
-    /** A node with an open Kafka port, at the address that it advertises. */
-    public record Broker(int id, String host, int port) {}
+    /**
+     * A node with an open Kafka port, at the address that it advertises.
+     *
+     * @param rack the node's zone; null if it has none
+     */
+    public record Broker(
+            int id, String host, int port, @Nullable String rack) {}
 
     public record Leader(Broker broker, int epoch) {}
 
@@ -38,7 +44,7 @@ public final class Brokers {
 
     /** Empty if the node is unknown, or has no Kafka port. */
     public Optional<Broker> of(int nodeId) {
-        return door.topology().flatMap(known -> broker(nodeId, known.kafkaAddress(nodeId)));
+        return door.topology().flatMap(known -> broker(nodeId, known.kafkaAddress(nodeId), known.zoneOf(nodeId)));
     }
 
     /** Empty if this node has contact with no leader of the partition, or the leader has no Kafka port. */
@@ -73,7 +79,8 @@ public final class Brokers {
         List<Broker> brokers = new ArrayList<>();
         for (Topology.Member member : topology.members()) {
             if (member.inContact() || isWanted.test(member)) {
-                broker(member.nodeId(), member.kafkaAddress()).ifPresent(brokers::add);
+                broker(member.nodeId(), member.kafkaAddress(), topology.zoneOf(member.nodeId()))
+                        .ifPresent(brokers::add);
             }
         }
         return brokers;
@@ -94,10 +101,11 @@ public final class Brokers {
         return members.stream().filter(Topology.Member::inContact).count() <= members.size() / 2;
     }
 
-    private Optional<Broker> broker(int nodeId, String address) {
+    private Optional<Broker> broker(int nodeId, String address, String zone) {
         if (parsed.size() == MAX_PARSED) {
             parsed.clear();
         }
-        return parsed.computeIfAbsent(address, HostPort::tryParse).map(at -> new Broker(nodeId, at.host(), at.port()));
+        return parsed.computeIfAbsent(address, HostPort::tryParse)
+                .map(at -> new Broker(nodeId, at.host(), at.port(), zone.isEmpty() ? null : zone));
     }
 }

@@ -52,6 +52,7 @@ final class DescribeCluster {
                             .setBrokerId(broker.id())
                             .setHost(broker.host())
                             .setPort(broker.port())
+                            .setRack(broker.rack())
                             .setIsFenced(!inContact.contains(broker)));
         }
         return asked.includeClusterAuthorizedOperations()

@@ -214,7 +214,8 @@ final class Metadata {
                     .add(new MetadataResponseBroker()
                             .setNodeId(broker.id())
                             .setHost(broker.host())
-                            .setPort(broker.port())));
+                            .setPort(broker.port())
+                            .setRack(broker.rack())));
             if (request.body().includeClusterAuthorizedOperations()) {
                 response.setClusterAuthorizedOperations(AuthorizedOperations.onCluster(lookup.grant()));
             }

@@ -44,8 +44,11 @@ public final class Apis {
             // Kafka keeps the keys of APIs that it has removed.
             if (type.lowestSupportedVersion() <= type.highestSupportedVersion(true)) {
                 typeOfRequest.put(type.newRequest().getClass(), type);
+                type.newResponse();
             }
         }
+        // The first answer would load the responses and an exception for each of Kafka's errors, on the event loop.
+        Errors.forCode((short) 0);
         add(ApiVersionsRequestData.class, 0, 5, this::listVersions);
     }
 

@@ -32,7 +32,7 @@ class AddressWarningsTest {
 
         for (int port = 1; port <= 3; port++) {
             addresses.onListed(
-                    List.of(new Broker(2, advertised, 9092)), new Origin(client, port, false, Optional.empty()));
+                    List.of(new Broker(2, advertised, 9092, null)), new Origin(client, port, false, Optional.empty()));
         }
 
         assertEquals(

@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.api;
 
+import org.jspecify.annotations.Nullable;
+
 /** Receives the outcome of one batch, once and on the event loop. */
 public interface AppendListener {
+    /** The trace that wants to know the steps of this batch; null unless it is sampled. */
+    default @Nullable AppendTrace sampledTrace() {
+        return null;
+    }
+
     /**
      * The batch is in the leader's log, and its outcome follows. From now on only a lost leadership can refuse it. A
      * duplicate gets no such call.

@@ -16,7 +16,9 @@ public sealed interface ClusterChange {
         MOVE_PARTITION,
         REBALANCE,
         ALTER_SETTINGS,
-        ELECT_LEADER
+        ELECT_LEADER,
+        DRAIN_NODE,
+        RESTART_STEP
     }
 
     Kind kind();
@@ -113,6 +115,35 @@ public sealed interface ClusterChange {
         @Override
         public Kind kind() {
             return Kind.ELECT_LEADER;
+        }
+    }
+
+    /** Moves a node's leaderships away and keeps them away, or ends that. */
+    record DrainNode(int nodeId, boolean undo) implements ClusterChange {
+        @Override
+        public Kind kind() {
+            return Kind.DRAIN_NODE;
+        }
+    }
+
+    /** Stores the progress of a rolling restart; {@code quorate.v1.RestartStep} documents the fields. */
+    record RestartStep(String owner, long sequence, Action action, int nodeId, List<Integer> doneNodeIds)
+            implements ClusterChange {
+        public enum Action {
+            BEGIN,
+            RESUME,
+            CONTINUE,
+            PAUSE,
+            FINISH
+        }
+
+        @Override
+        public Kind kind() {
+            return Kind.RESTART_STEP;
+        }
+
+        public RestartStep {
+            doneNodeIds = List.copyOf(doneNodeIds);
         }
     }
 

@@ -146,6 +146,7 @@ public record ClusterView(
      * @param featureLevel the highest feature level that its release knows; empty if unknown
      * @param trouble a problem of the running node and its cure; empty if there is none or {@code standing} explains it
      * @param kafkaAddress empty if the node has no port for Kafka's clients, or has not reported it
+     * @param zone empty if the node has none, or has not reported it
      */
     public record NodeView(
             int nodeId,
@@ -156,7 +157,8 @@ public record ClusterView(
             Standing standing,
             OptionalInt featureLevel,
             String trouble,
-            String kafkaAddress) {
+            String kafkaAddress,
+            String zone) {
 
         /** Creates the view of an active node without problems. */
         public NodeView(
@@ -169,6 +171,7 @@ public record ClusterView(
                     lastContactMillis,
                     Standing.ACTIVE,
                     OptionalInt.empty(),
+                    "",
                     "",
                     "");
         }
@@ -297,11 +300,23 @@ public record ClusterView(
         FULL
     }
 
-    /** @param settings the effective settings, with the cluster's limits applied */
+    /**
+     * @param settings the effective settings, with the cluster's limits applied
+     * @param earlierPartitionCounts the numbers of partitions from which the topic has grown, rising
+     */
     public record TopicView(
-            String name, int replicationFactor, TopicSettings settings, List<PartitionView> partitions) {
+            String name,
+            int replicationFactor,
+            TopicSettings settings,
+            List<PartitionView> partitions,
+            List<Integer> earlierPartitionCounts) {
         public TopicView {
             partitions = List.copyOf(partitions);
+            earlierPartitionCounts = List.copyOf(earlierPartitionCounts);
+        }
+
+        public TopicView(String name, int replicationFactor, TopicSettings settings, List<PartitionView> partitions) {
+            this(name, replicationFactor, settings, partitions, List.of());
         }
     }
 

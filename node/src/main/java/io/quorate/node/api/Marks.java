@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.api;
 
+import java.util.OptionalLong;
+
 /**
  * The start and end of a partition's log, as one replica knows them.
  *
@@ -8,5 +10,30 @@ package io.quorate.node.api;
  * @param highWatermark the first offset that is not yet committed and applied
  * @param generation the replica's generation
  * @param leaderId 0 if unknown
+ * @param groupId of the partition; 0 in marks that another node has told
+ * @param stalenessMillis the marks cover every record that was acknowledged more than this long before the request, or
+ *     before they were taken if the read follows; empty if the replica can prove no bound
  */
-public record Marks(long lowWatermark, long highWatermark, long generation, int leaderId) {}
+public record Marks(
+        long lowWatermark,
+        long highWatermark,
+        long generation,
+        int leaderId,
+        long groupId,
+        OptionalLong stalenessMillis) {
+    public Marks(long lowWatermark, long highWatermark, long generation, int leaderId) {
+        this(lowWatermark, highWatermark, generation, leaderId, 0, OptionalLong.empty());
+    }
+
+    public Marks withStaleness(OptionalLong millis) {
+        return new Marks(lowWatermark, highWatermark, generation, leaderId, groupId, millis);
+    }
+
+    /** Whether they differ in more than their staleness, which changes all the time. */
+    public boolean differFrom(Marks other) {
+        return lowWatermark != other.lowWatermark
+                || highWatermark != other.highWatermark
+                || generation != other.generation
+                || leaderId != other.leaderId;
+    }
+}

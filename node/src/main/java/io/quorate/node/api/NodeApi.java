@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.api;
 
+import io.quorate.wire.session.SessionToken;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -27,21 +28,30 @@ public interface NodeApi {
     /**
      * Answers with the marks of the partition.
      *
-     * @param consistency which replicas may answer, and how recent the marks must be
+     * @param freshness which replicas may answer, and how recent the marks must be
      */
-    void tail(TopicPartition partition, ReadConsistency consistency, Consumer<Result<Marks>> answer);
+    void tail(TopicPartition partition, Freshness freshness, Consumer<Result<Marks>> answer);
+
+    default void tail(TopicPartition partition, ReadConsistency consistency, Consumer<Result<Marks>> answer) {
+        tail(partition, Freshness.of(consistency), answer);
+    }
 
     /**
      * Finds the first kept record that was appended at or after a time. If there is none, it finds the end of the log.
      *
      * @param appendTimeMillis in ms since 1970, by the clocks of the leaders
-     * @param consistency which replicas may answer, and how recent the answer must be
+     * @param freshness which replicas may answer, and how recent the answer must be
      */
     void findOffset(
+            TopicPartition partition, long appendTimeMillis, Freshness freshness, Consumer<Result<FoundOffset>> answer);
+
+    default void findOffset(
             TopicPartition partition,
             long appendTimeMillis,
             ReadConsistency consistency,
-            Consumer<Result<FoundOffset>> answer);
+            Consumer<Result<FoundOffset>> answer) {
+        findOffset(partition, appendTimeMillis, Freshness.of(consistency), answer);
+    }
 
     /**
      * Finds a record by its timestamp, among all that were acknowledged before this call. Only the leader answers. Its
@@ -107,6 +117,11 @@ public interface NodeApi {
         then.accept(Optional.empty());
     }
 
+    /** As {@link #whenKnown(TopicPartition, Consumer)}, and also waits for the topics that the session has used. */
+    default void whenKnown(TopicPartition partition, SessionToken session, Consumer<Optional<Refusal>> then) {
+        whenKnown(partition, then);
+    }
+
     /**
      * Waits until this node knows every change of topics and nodes that was acknowledged before this call. A node that
      * cannot reach the metadata leader goes on with its own copy of the registry.
@@ -151,4 +166,12 @@ public interface NodeApi {
 
     /** Whether this node can serve clients: it knows the registry, its leader and the current rights. */
     boolean isReady();
+
+    /**
+     * Whether this node is ready, and each of its replicas has reached its leader's commit once since the start. The
+     * node finds that out only while it is asked, so ask regularly.
+     */
+    default boolean isCaughtUp() {
+        return false;
+    }
 }

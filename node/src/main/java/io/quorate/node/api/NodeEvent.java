@@ -14,13 +14,25 @@ import java.util.Objects;
  * @param detail a readable explanation, cut to {@value #MAX_DETAIL_CHARS} characters
  */
 public record NodeEvent(
-        long sequence, long timeMillis, EventKind kind, long groupId, long generation, int peer, String detail) {
+        long sequence,
+        long timeMillis,
+        EventKind kind,
+        long groupId,
+        long generation,
+        int peer,
+        String detail,
+        EventFacts facts) {
     public static final long NO_GROUP = -1;
     public static final int MAX_DETAIL_CHARS = 256;
 
     public NodeEvent {
         Objects.requireNonNull(kind, "kind");
         detail = detail.length() <= MAX_DETAIL_CHARS ? detail : detail.substring(0, MAX_DETAIL_CHARS - 1) + "…";
+    }
+
+    public NodeEvent(
+            long sequence, long timeMillis, EventKind kind, long groupId, long generation, int peer, String detail) {
+        this(sequence, timeMillis, kind, groupId, generation, peer, detail, EventFacts.NONE);
     }
 
     public boolean concernsNode() {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.api;
 
-/** Says which replicas may answer a read, and how recent the answer is. The first three are quorate.v1.Consistency. */
+/** Says which replicas may answer a read, and how recent the answer is. All but the last are quorate.v1.Consistency. */
 public enum ReadConsistency {
     /** Only the leader answers. The answer covers every record that was acknowledged before the request. */
     LEADER,
@@ -11,6 +11,12 @@ public enum ReadConsistency {
 
     /** Any replica answers from its own state, which may be stale. */
     LOCAL,
+
+    /** Any replica answers, with at least what the session of the request has written or seen. */
+    SESSION,
+
+    /** As {@link #SESSION}, and the answer is no older than the bound of the request. */
+    BOUNDED,
 
     /**
      * Only the leader answers, without asking a majority whether it still leads. So an idle group stays idle. A deposed

@@ -2,6 +2,7 @@
 package io.quorate.node.api;
 
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** A read in progress. Event loop only. */
 public interface ReadSession {
@@ -10,6 +11,11 @@ public interface ReadSession {
 
     /** Returns the partition's marks for a keep-alive; empty before the read has begun, or if this replica may lag. */
     Optional<Marks> marks();
+
+    /** Returns the {@link Marks#stalenessMillis} of a response that is made now. */
+    default OptionalLong stalenessMillis() {
+        return OptionalLong.empty();
+    }
 
     /** Ends the read. The sink is not called again. */
     void cancel();

@@ -10,10 +10,17 @@ import java.util.OptionalLong;
  * @param untilOffset stop before this offset
  * @param maxRecords stop after about this many records; 0 means no limit
  * @param follow wait for new records instead of ending at the high-water mark
- * @param consistency which replicas may answer, and how recent their state must be when the read begins
+ * @param freshness which replicas may answer, and how recent their state must be when the read begins
  */
-public record ReadSpec(
-        From from, OptionalLong untilOffset, long maxRecords, boolean follow, ReadConsistency consistency) {
+public record ReadSpec(From from, OptionalLong untilOffset, long maxRecords, boolean follow, Freshness freshness) {
+    public ReadSpec(From from, OptionalLong untilOffset, long maxRecords, boolean follow, ReadConsistency consistency) {
+        this(from, untilOffset, maxRecords, follow, Freshness.of(consistency));
+    }
+
+    public ReadConsistency consistency() {
+        return freshness.consistency();
+    }
+
     /** Where a read starts. */
     public sealed interface From {
         record Offset(long offset) implements From {}

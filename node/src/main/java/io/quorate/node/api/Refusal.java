@@ -56,7 +56,8 @@ public record Refusal(Reason reason, String message, Map<String, String> metadat
         FORBIDDEN,
         UNAUTHENTICATED,
         PERMISSION_DENIED,
-        QUOTA_EXCEEDED
+        QUOTA_EXCEEDED,
+        INVALID_SESSION
     }
 
     public Refusal {

@@ -12,6 +12,7 @@ import static io.quorate.node.api.SettingType.size;
 import static io.quorate.node.api.SettingType.text;
 
 import io.quorate.node.feature.Feature;
+import io.quorate.node.text.PlainName;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -74,6 +75,14 @@ public record TopicSetting<T>(
             Right.ALTER,
             Feature.TOPIC_SETTINGS,
             "The timestamp that Kafka's clients get with a record: the producer's, or the time of the append.");
+
+    public static final TopicSetting<String> LEADER_ZONE = row(
+            "leader.zone",
+            text(PlainName.FORM.pattern(), "the name of a zone"),
+            "",
+            Right.ALTER,
+            Feature.ZONES,
+            "The zone of the preferred leaders. Existing partitions follow a change at the next `quorate rebalance`.");
 
     // The other topic settings of Kafka 3 and 4, with the widest limits of these releases. Applications and tools set
     // them unasked, and fail if they are refused.

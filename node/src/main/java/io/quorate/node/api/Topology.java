@@ -31,6 +31,12 @@ public interface Topology {
     /** Returns where Kafka's clients reach a node, host:port; empty if the node has no such port. */
     String kafkaAddress(int nodeId);
 
+    /** Returns a node's zone; empty if it has none. */
+    String zoneOf(int nodeId);
+
+    /** Returns the nodes in contact that have a replica of a partition, without those whose replica is being copied. */
+    List<Integer> replicasInContact(long groupId);
+
     /** Returns the group id of a partition; 0 if there is no such partition. */
     long groupIdOf(String topic, int partition);
 

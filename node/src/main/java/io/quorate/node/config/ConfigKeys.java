@@ -22,6 +22,7 @@ import io.quorate.node.door.login.TrustedProxies;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.raft.log.NodeId;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -42,6 +43,11 @@ public final class ConfigKeys {
             "cluster.nodes", nodes(9), "Every node of the cluster, this one included, and where its peers reach it.");
     static final ConfigKey<Integer> NODE_ID =
             required("node.id", integer(1, MemberId.MAX_NODE), "Which of `cluster.nodes` this node is.");
+    static final ConfigKey<String> ZONE = derived(
+            "node.zone",
+            name(),
+            "The [zone](../guides/zones.md) or rack of this node. The replicas of a partition are spread over the"
+                    + " zones. Default: none.");
     static final ConfigKey<Boolean> JOIN = withDefault(
             "node.join",
             bool(),
@@ -269,6 +275,27 @@ public final class ConfigKeys {
             hostPort(),
             "Where this node serves `/metrics` for Prometheus. It follows `tls.mode`." + " Default: nowhere.");
 
+    static final ConfigKey<URI> TRACES_ENDPOINT = derived(
+            "traces.endpoint",
+            TracesConfig.ENDPOINT,
+            "Where this node sends [traces](../guides/monitoring.md#traces), as OTLP over HTTP. A URL without a path gets"
+                    + " `/v1/traces`. Default: nowhere.");
+    static final ConfigKey<Integer> TRACES_MAX_PER_SECOND = withDefault(
+            "traces.max_per_second",
+            integer(1, 1_000),
+            100,
+            "The most appends that this node traces in a second, whatever its callers ask.");
+    static final ConfigKey<Integer> TRACES_ROOTS_PER_SECOND = withDefault(
+            "traces.roots_per_second",
+            integer(0, 1_000),
+            1,
+            "How many appends without a `traceparent` begin a trace of their own in a second.");
+    static final ConfigKey<Integer> TRACES_SLOW_MS = withDefault(
+            "traces.slow_ms",
+            millis(1, Integer.MAX_VALUE),
+            1_000,
+            "An append that takes this long gets a span even if it was not sampled, but none for its steps.");
+
     static final ConfigKey<TlsMode> TLS_MODE = derived(
             "tls.mode",
             oneOf(List.of(TlsMode.values())),
@@ -277,12 +304,34 @@ public final class ConfigKeys {
     static final ConfigKey<Path> TLS_CERT_FILE = derived(
             "tls.cert_file",
             file(),
-            "This node's certificate and any intermediate ones, as PEM."
-                    + " The three files are read again when they change.");
+            "This node's certificate and any intermediate ones, as PEM or PKCS#12."
+                    + " All files of this section are read again when they change.");
     static final ConfigKey<Path> TLS_KEY_FILE =
-            derived("tls.key_file", file(), "This node's private key, as PEM: EC or RSA, not encrypted.");
-    static final ConfigKey<Path> TLS_CA_FILE =
-            derived("tls.ca_file", file(), "The authorities that issue the certificates of nodes and users, as PEM.");
+            derived("tls.key_file", file(), "This node's private key, as PEM or PKCS#12: EC or RSA.");
+    static final ConfigKey<Path> TLS_CA_FILE = derived(
+            "tls.ca_file",
+            file(),
+            "The authorities that issue the certificates of nodes and users, as PEM or PKCS#12.");
+    static final ConfigKey<Path> TLS_KEY_PASSWORD_FILE = derived(
+            "tls.key_password_file",
+            file(),
+            "The password of those three files, where they are encrypted. Default: none.");
+    static final ConfigKey<Path> TLS_CLIENT_CERT_FILE = derived(
+            "tls.client_cert_file",
+            file(),
+            "The certificate that this node [shows to clients](../guides/tls.md#other-certificates-for-clients)."
+                    + " Default: `tls.cert_file`.");
+    static final ConfigKey<Path> TLS_CLIENT_KEY_FILE =
+            derived("tls.client_key_file", file(), "The private key of `tls.client_cert_file`.");
+    static final ConfigKey<Path> TLS_CLIENT_CA_FILE = derived(
+            "tls.client_ca_file",
+            file(),
+            "The authorities of users. They issue no nodes, and `tls.ca_file` then issues no users."
+                    + " Default: `tls.ca_file`.");
+    static final ConfigKey<Path> TLS_CLIENT_KEY_PASSWORD_FILE = derived(
+            "tls.client_key_password_file",
+            file(),
+            "The password of the three files for clients, where they are encrypted. Default: none.");
     static final ConfigKey<Boolean> TLS_STRICT = withDefault(
             "tls.strict",
             bool(),
@@ -316,6 +365,7 @@ public final class ConfigKeys {
             CLUSTER_ID,
             CLUSTER_NODES,
             NODE_ID,
+            ZONE,
             JOIN,
             CLIENT_LISTEN,
             CLIENT_ADVERTISE,
@@ -356,10 +406,19 @@ public final class ConfigKeys {
             HTTP_MAX_CONNECTIONS,
             HTTP_REFUSE_HTTP10_READS,
             METRICS_LISTEN,
+            TRACES_ENDPOINT,
+            TRACES_MAX_PER_SECOND,
+            TRACES_ROOTS_PER_SECOND,
+            TRACES_SLOW_MS,
             TLS_MODE,
             TLS_CERT_FILE,
             TLS_KEY_FILE,
             TLS_CA_FILE,
+            TLS_KEY_PASSWORD_FILE,
+            TLS_CLIENT_CERT_FILE,
+            TLS_CLIENT_KEY_FILE,
+            TLS_CLIENT_CA_FILE,
+            TLS_CLIENT_KEY_PASSWORD_FILE,
             TLS_STRICT,
             ADMIN_FILE,
             MAX_TOKEN_LIFETIME,

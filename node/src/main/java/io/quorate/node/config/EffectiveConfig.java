@@ -66,8 +66,19 @@ public final class EffectiveConfig {
         return lines.toString();
     }
 
-    private String text(ConfigKey<?> key) {
+    /** Returns the value as it would be written in a file. No key holds a secret. */
+    public String text(ConfigKey<?> key) {
         Setting setting = settings.get(key.name());
         return setting == null ? key.defaultText() : setting.text();
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof EffectiveConfig config && settings.equals(config.settings);
+    }
+
+    @Override
+    public int hashCode() {
+        return settings.hashCode();
     }
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.config;
 
+import java.util.List;
 import java.util.regex.Pattern;
 
 /**
@@ -8,8 +9,8 @@ import java.util.regex.Pattern;
  * in a namespace: a Service called {@code quorate-client} causes {@code QUORATE_CLIENT_PORT}.
  */
 final class ForeignVariables {
-    /** The logging level. The command reads it, not the node. */
-    private static final String LOG_LEVEL = "QUORATE_LOG_LEVEL";
+    /** The level and format of the log. The command reads them, not the node. */
+    private static final List<String> LOGGING = List.of("QUORATE_LOG_LEVEL", "QUORATE_LOG_FORMAT");
 
     private static final Pattern SERVICE =
             Pattern.compile(".+_(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_\\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)");
@@ -19,7 +20,7 @@ final class ForeignVariables {
 
     /** Whether to ignore the variable. A plain port number is an operator's mistake and must be reported. */
     static boolean include(String variable, String text) {
-        return variable.equals(LOG_LEVEL)
+        return LOGGING.contains(variable)
                 || SERVICE.matcher(variable).matches()
                 || variable.endsWith("_PORT") && SERVICE_URL.matcher(text).matches();
     }

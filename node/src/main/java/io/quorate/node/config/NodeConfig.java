@@ -31,6 +31,7 @@ import java.util.TreeMap;
  * @param adminFile      the file with the password of the first administrator
  * @param maxConnections limit of the connections at the client port
  * @param kafkaListen    the address on which the node accepts Kafka's clients; empty if that port is off
+ * @param configuration  the text and the source of each value; empty if a program has made the values
  */
 public record NodeConfig(
         NodeSettings settings,
@@ -45,9 +46,42 @@ public record NodeConfig(
         Optional<Path> adminFile,
         int maxConnections,
         AuthConfig auth,
-        Optional<HostPort> kafkaListen) {
+        Optional<HostPort> kafkaListen,
+        Optional<EffectiveConfig> configuration) {
     public static final int DEFAULT_MAX_CONNECTIONS = 4_000;
     public static final int DEFAULT_HTTP_MAX_CONNECTIONS = 1_000;
+
+    /** Creates a configuration whose values have no sources. */
+    public NodeConfig(
+            NodeSettings settings,
+            HostPort clientListen,
+            HostPort peerListen,
+            Path dataDirectory,
+            long maxUnreadBytes,
+            Optional<HostPort> metricsListen,
+            boolean faultInjection,
+            Optional<HttpConfig> http,
+            Optional<TlsConfig> tls,
+            Optional<Path> adminFile,
+            int maxConnections,
+            AuthConfig auth,
+            Optional<HostPort> kafkaListen) {
+        this(
+                settings,
+                clientListen,
+                peerListen,
+                dataDirectory,
+                maxUnreadBytes,
+                metricsListen,
+                faultInjection,
+                http,
+                tls,
+                adminFile,
+                maxConnections,
+                auth,
+                kafkaListen,
+                Optional.empty());
+    }
 
     /**
      * Derives the missing defaults, and checks the rules that involve several keys.
@@ -79,7 +113,8 @@ public record NodeConfig(
                 config.find(ConfigKeys.ADMIN_FILE),
                 config.get(ConfigKeys.MAX_CONNECTIONS),
                 AuthConfig.of(config),
-                config.find(ConfigKeys.KAFKA_LISTEN));
+                config.find(ConfigKeys.KAFKA_LISTEN),
+                Optional.of(config));
     }
 
     public String clusterId() {
@@ -112,7 +147,8 @@ public record NodeConfig(
                                 config.get(ConfigKeys.SCRUB_BYTES_PER_SECOND),
                                 config.get(ConfigKeys.SCRUB_INTERVAL_MS)),
                         config.get(ConfigKeys.JOIN))
-                .withKafkaAddress(kafkaAddress(config, advertised));
+                .withKafkaAddress(kafkaAddress(config, advertised))
+                .withZone(config.find(ConfigKeys.ZONE).orElse(""));
     }
 
     private static String kafkaAddress(EffectiveConfig config, HostPort clientAddress) {

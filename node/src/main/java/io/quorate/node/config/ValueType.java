@@ -3,6 +3,7 @@ package io.quorate.node.config;
 
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.text.ByteSize;
+import io.quorate.node.text.PlainName;
 import io.quorate.node.text.TimeSpan;
 import io.quorate.raft.log.NodeId;
 import java.nio.file.InvalidPathException;
@@ -143,11 +144,9 @@ interface ValueType<T> {
 
     static ValueType<String> name() {
         return new ValueType<>() {
-            private static final Pattern FORM = Pattern.compile("[A-Za-z0-9._-]{1,64}");
-
             @Override
             public String parse(String text) {
-                if (!FORM.matcher(text).matches()) {
+                if (!PlainName.FORM.matcher(text).matches()) {
                     throw new IllegalArgumentException("expected " + range());
                 }
                 return text;
@@ -160,7 +159,7 @@ interface ValueType<T> {
 
             @Override
             public String range() {
-                return "1 to 64 characters of [A-Za-z0-9._-]";
+                return PlainName.LIMITS;
             }
         };
     }

@@ -3,6 +3,7 @@ package io.quorate.node.door;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.api.AppendTracer;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
@@ -27,6 +28,7 @@ import io.quorate.node.door.stream.OpenStreams;
 import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.Streams;
 import io.quorate.node.door.stream.UnreadBudget;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.seam.EventLoop;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -82,6 +84,11 @@ public final class Door {
         this.maxInflightBytes = maxInflightBytes;
         this.streams = new Streams(openStreams, node, loop, decoding);
         this.unread = new UnreadBudget(maxUnreadBytes, loop);
+    }
+
+    /** Has all further appends traced, of whichever protocol. */
+    public void traceWith(AppendTracer tracer) {
+        streams.traceWith(tracer);
     }
 
     /** Starts to decide. Until now every login was refused. */
@@ -172,6 +179,10 @@ public final class Door {
         return streams.openRead(caller, partition, spec, account, outlet);
     }
 
+    public String clusterId() {
+        return cluster;
+    }
+
     public OpenStreams openStreams() {
         return openStreams;
     }
@@ -183,6 +194,11 @@ public final class Door {
     /** Empty while this node has not heard of the cluster's topics, or takes no part. Ask for each request. */
     public Optional<Topology> topology() {
         return callers == null ? Optional.empty() : node.get().topology();
+    }
+
+    /** Whether all nodes understand the feature. False while this node does not run, or is not admitted. */
+    public boolean has(Feature feature) {
+        return callers != null && callers.has(feature);
     }
 
     /** The newest version of record batches that this node takes now. */

@@ -71,14 +71,29 @@ public enum Feature {
     /** The registry stores the address at which Kafka's clients reach a node. */
     KAFKA_ADDRESSES(2),
 
+    /** The registry stores the zone of each node, and the zone that a topic prefers for its leaders. */
+    ZONES(2),
+
+    /** The registry stores which nodes are drained, and the progress of a rolling restart. */
+    MAINTENANCE(2),
+
     /** A topic's name may have more than 200 characters. */
     LONG_TOPIC_NAMES(2),
 
     /** The registry stores settings of the whole cluster. */
     CLUSTER_SETTINGS(2),
 
+    /** The registry remembers the numbers of partitions from which a topic has grown. */
+    PARTITION_COUNTS(2),
+
     /** The number of a topic's replicas can change. */
-    REPLICA_COUNT(2);
+    REPLICA_COUNT(2),
+
+    /** A node relays a call to the node that its client names, and leaves the checks of rights to that node. */
+    RELAYED_CALLS(2),
+
+    /** A node reports on itself to its peers. They ask each node whose release knows this feature, before it is on. */
+    NODE_REPORTS(2);
 
     /** The highest level that this release knows. A release that reports no level knows level 0. */
     public static final int HIGHEST_LEVEL =

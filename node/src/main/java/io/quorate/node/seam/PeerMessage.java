@@ -47,6 +47,7 @@ public sealed interface PeerMessage {
      * @param clock the sender's wall clock; empty if not reported
      * @param lineage the stamps and origin of the sender's data directory
      * @param kafkaAddress where Kafka's clients reach the sender, host:port; empty if it has no such port
+     * @param zone the sender's zone; empty if it has none
      */
     record Status(
             String clientAddress,
@@ -60,7 +61,8 @@ public sealed interface PeerMessage {
             int featureLevel,
             Optional<ClockReading> clock,
             Lineage lineage,
-            String kafkaAddress)
+            String kafkaAddress,
+            String zone)
             implements PeerMessage {
         public Status {
             leads = List.copyOf(leads);
@@ -90,6 +92,7 @@ public sealed interface PeerMessage {
                     featureLevel,
                     clock,
                     Lineage.NONE,
+                    "",
                     "");
         }
 
@@ -136,7 +139,8 @@ public sealed interface PeerMessage {
                     featureLevel,
                     clock,
                     lineage,
-                    kafkaAddress);
+                    kafkaAddress,
+                    zone);
         }
     }
 

@@ -7,6 +7,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.wire.HealthNames;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -16,7 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves {@code grpc.health.v1}. The empty service name is SERVING until the server stops.
- * {@code quorate.v1.LogService} is SERVING while the node is ready for clients.
+ * {@code quorate.v1.LogService} is SERVING while the node is ready for clients, and {@link HealthNames#CAUGHT_UP}
+ * while it has also caught up since its start.
  */
 final class HealthReporter {
     private static final Logger LOG = LoggerFactory.getLogger(HealthReporter.class);
@@ -28,6 +30,7 @@ final class HealthReporter {
     private final EventLoop loop;
     private EventLoop.Timer timer = () -> {};
     private boolean ready;
+    private boolean caughtUp;
     private boolean closed;
 
     HealthReporter(EventLoop loop) {
@@ -55,6 +58,10 @@ final class HealthReporter {
             LOG.info("the node is {}", ready ? "ready" : "not ready: it knows no metadata leader");
             publish();
         }
+        if (api.get().isCaughtUp() != caughtUp) {
+            caughtUp = !caughtUp;
+            publish();
+        }
         if (ready) {
             firstReady.complete(null);
         }
@@ -71,5 +78,6 @@ final class HealthReporter {
 
     private void publish() {
         statuses.setStatus(LogServiceGrpc.SERVICE_NAME, ready ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
+        statuses.setStatus(HealthNames.CAUGHT_UP, caughtUp ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
     }
 }

@@ -8,20 +8,20 @@ import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.prometheus.metrics.config.EscapingScheme;
-import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.door.login.Origin;
-import io.quorate.node.protocol.http.Backend;
-import io.quorate.node.protocol.http.HttpLimits;
-import io.quorate.node.protocol.http.HttpOptions;
 import io.quorate.node.protocol.http.HttpServer;
-import io.quorate.node.protocol.http.HttpTls;
+import io.quorate.node.protocol.http.console.ConsoleFiles;
+import io.quorate.node.protocol.http.console.ConsoleLogin;
+import io.quorate.node.protocol.http.exchange.Backend;
+import io.quorate.node.protocol.http.exchange.HttpLimits;
+import io.quorate.node.protocol.http.exchange.HttpOptions;
+import io.quorate.node.protocol.http.exchange.HttpTls;
 import io.quorate.node.protocol.port.RefusedHandshake;
 import io.quorate.node.protocol.rpc.access.TrustedOrigin;
+import io.quorate.node.server.metrics.MetricsText;
 import io.quorate.node.server.metrics.NodeMetrics;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -92,7 +92,9 @@ final class HttpPorts implements Backend {
 
     /** @throws ServerStartException if an address cannot be listened on */
     void open() {
-        options.http().ifPresent(http -> httpPort = bind("http", http.listen(), () -> server.open(http)));
+        options.http()
+                .ifPresent(http -> httpPort = bind(
+                        "http", http.listen(), () -> server.open(http, new ConsoleFiles(), new ConsoleLogin(this))));
         options.metricsListen().ifPresent(address -> {
             boolean shared = address.getPort() != 0
                     && options.http()
@@ -159,14 +161,7 @@ final class HttpPorts implements Backend {
     }
 
     private ByteString format(ClusterView cluster) {
-        ByteString.Output text = ByteString.newOutput();
-        try {
-            PrometheusTextFormatWriter.create()
-                    .write(text, metrics.scrape(cluster), EscapingScheme.UNDERSCORE_ESCAPING);
-        } catch (IOException impossible) {
-            throw new UncheckedIOException("writing to memory never fails", impossible);
-        }
-        return text.toByteString();
+        return MetricsText.of(metrics.scrape(cluster));
     }
 
     @Override

@@ -15,33 +15,46 @@ import io.quorate.node.protocol.port.Port;
 import io.quorate.node.protocol.port.Protocol;
 import io.quorate.node.seam.EventLoop;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The socket for Kafka's clients. Their connections share TLS and limits with those of the client port. */
+/**
+ * The socket for Kafka's clients. Their connections share TLS and limits with those of the client port.
+ *
+ * <p>Loading Kafka's messages would delay the node's start. So a worker loads them for the first connection, or a little
+ * after the start. Meanwhile further connections wait in the kernel.
+ */
 final class KafkaPort {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaPort.class);
 
     /** The time for the first byte and the TLS handshake. */
     private static final long ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    private static final long LOAD_AFTER_NANOS = TimeUnit.SECONDS.toNanos(3);
+
     private final NettyEventLoop loop;
     private final Port clients;
-    private final Protocol protocol;
+    private final Supplier<Protocol> protocol;
     private final ChannelGroup accepted;
     private final Channel socket;
 
-    /** Empty until {@link #open}. Event loop only. */
+    // Event loop only.
+    private final List<Channel> waiting = new ArrayList<>();
+    private Optional<Runnable> unstartedLoad = Optional.empty();
     private Optional<Protocol.Connections> connections = Optional.empty();
 
     /** Binds the address, and accepts nobody yet. */
     KafkaPort(InetSocketAddress address, NettyEventLoop loop, Port clients) {
         this.loop = loop;
         this.clients = clients;
-        this.protocol = ServiceLoader.load(Protocol.class)
+        this.protocol = ServiceLoader.load(Protocol.class).stream()
                 .findFirst()
                 .orElseThrow(() -> new ServerStartException(
                         "kafka.listen is set, but the library quorate-kafka is missing; add it to the class path"));
@@ -55,7 +68,7 @@ final class KafkaPort {
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel connection) {
-                        arrive(connection);
+                        accept(connection);
                     }
                 })
                 .bind(address)
@@ -71,9 +84,14 @@ final class KafkaPort {
     }
 
     /** Event loop only. */
-    void open(Protocol.Host host) {
-        connections = Optional.of(protocol.open(host));
-        socket.config().setAutoRead(true);
+    void open(Protocol.Host host, Executor worker) {
+        unstartedLoad = Optional.of(() -> worker.execute(() -> {
+            Protocol loaded = protocol.get();
+            loop.execute(() -> serve(loaded, host));
+        }));
+        loop.schedule(LOAD_AFTER_NANOS, this::load);
+        // This accepts one connection.
+        socket.read();
         LOG.info(
                 "node {} takes Kafka's clients on port {} (as {})",
                 host.settings().nodeId().value(),
@@ -81,9 +99,29 @@ final class KafkaPort {
                 host.settings().kafkaAddress());
     }
 
+    private void load() {
+        unstartedLoad.ifPresent(Runnable::run);
+        unstartedLoad = Optional.empty();
+    }
+
+    private void serve(Protocol loaded, Protocol.Host host) {
+        if (socket.isOpen()) {
+            connections = Optional.of(loaded.open(host));
+            waiting.removeIf(connection -> !connection.isOpen());
+            for (Channel connection : waiting) {
+                arrive(connection);
+                connection.config().setAutoRead(true);
+            }
+            waiting.clear();
+            socket.config().setAutoRead(true);
+        }
+    }
+
     /** Event loop only. */
     void shutDown() {
+        unstartedLoad = Optional.empty();
         socket.close();
+        waiting.forEach(Channel::close);
         connections.ifPresent(Protocol.Connections::shutDown);
     }
 
@@ -96,8 +134,18 @@ final class KafkaPort {
         }
     }
 
-    private void arrive(Channel connection) {
+    private void accept(Channel connection) {
         accepted.add(connection);
+        if (connections.isPresent()) {
+            arrive(connection);
+        } else {
+            connection.config().setAutoRead(false);
+            waiting.add(connection);
+            load();
+        }
+    }
+
+    private void arrive(Channel connection) {
         EventLoop.Timer silence = loop.schedule(ARRIVAL_NANOS, connection::close);
         connection.closeFuture().addListener(closed -> silence.cancel());
         ChannelInboundHandlerAdapter early = new ChannelInboundHandlerAdapter() {

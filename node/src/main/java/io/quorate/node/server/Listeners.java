@@ -21,11 +21,14 @@ import io.quorate.node.protocol.rpc.access.AccessGuard;
 import io.quorate.node.protocol.rpc.forward.Addressee;
 import io.quorate.node.protocol.rpc.forward.Forwarder;
 import io.quorate.node.protocol.rpc.forward.LeaderCalls;
+import io.quorate.node.protocol.rpc.forward.Relays;
 import io.quorate.node.protocol.rpc.guard.RequestGuard;
+import io.quorate.node.protocol.rpc.log.SearchGrpcService;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Opens the two gRPC ports of a node with their services. */
 final class Listeners {
@@ -44,6 +47,7 @@ final class Listeners {
     private final GrpcTransport transport;
     private final UnreadBudget unread;
     private final Forwarder forwarder;
+    private final Relays relays;
     private final AccessGuard access;
 
     /** The services for clients, behind their gate. The peer port has them too, for forwarded requests. */
@@ -54,7 +58,7 @@ final class Listeners {
             Entrances entrances,
             NettyEventLoop loop,
             GrpcTransport transport,
-            UnreadBudget unread,
+            Door door,
             CallGate clientGate,
             AccessGuard access,
             List<BindableService> services) {
@@ -63,11 +67,15 @@ final class Listeners {
         this.settings = options.settings();
         this.loop = loop;
         this.transport = transport;
-        this.unread = unread;
+        this.unread = door.unread();
         this.access = access;
         this.forwarder = new Forwarder(settings.clusterId(), transport::forwardChannel, unread);
-        clientGate.whenClosed(() -> loop.execute(forwarder::shutDown));
-        this.services = services.stream()
+        this.relays = new Relays(door, settings.nodeId(), transport::forwardChannel);
+        clientGate.whenClosed(() -> loop.execute(() -> {
+            forwarder.shutDown();
+            relays.shutDown();
+        }));
+        this.services = Stream.concat(services.stream(), Stream.of(new SearchGrpcService(door, loop, forwarder)))
                 .map(service -> ServerInterceptors.intercept(service, clientGate))
                 .toList();
     }
@@ -86,7 +94,7 @@ final class Listeners {
         long unfinishedBytes = Math.max(MIN_UNFINISHED_CLIENT_BYTES, settings.maxInflightBytes());
         RequestGuard guard = new RequestGuard(server, loop, loop.clock(), unfinishedBytes);
         services.forEach(
-                service -> guard.addService(access.forClients(ServerInterceptors.intercept(service, forwarder))));
+                service -> guard.addService(relays.serve(ServerInterceptors.intercept(service, forwarder), access)));
         guard.addService(access.forClients(health.service().bindService()));
         guard.addService(
                 access.forClients(ProtoReflectionServiceV1.newInstance().bindService()));

@@ -2,7 +2,7 @@
 package io.quorate.node.server;
 
 import io.quorate.node.config.TlsMode;
-import io.quorate.node.protocol.http.HttpTls;
+import io.quorate.node.protocol.http.exchange.HttpTls;
 import io.quorate.node.protocol.tls.NodeTls;
 import io.quorate.node.protocol.tls.TlsMaterial;
 import java.security.cert.Certificate;

@@ -11,6 +11,7 @@ import io.quorate.node.NodeSettings;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.cluster.security.FirstAdministrator;
 import io.quorate.node.cluster.security.SecuritySetup;
+import io.quorate.node.config.TracesConfig;
 import io.quorate.node.door.Door;
 import io.quorate.node.protocol.peer.GrpcTransport;
 import io.quorate.node.protocol.port.Protocol;
@@ -75,16 +76,18 @@ public final class QuorateServer implements AutoCloseable {
     private final AccessGuard access;
     private final LogGrpcService log;
     private final GroupGrpcService groups;
+    private final Inspection inspection;
     private final HealthReporter health;
     private final AtomicBoolean failed = new AtomicBoolean();
     private final AtomicBoolean stopping = new AtomicBoolean();
     private final CountDownLatch stopped = new CountDownLatch(1);
 
-    /** Empty if the server serves no metrics. Nothing is counted then. */
+    /** Empty if the server serves no metrics. */
     private final Optional<NodeMetrics> metrics;
 
     private volatile Optional<HttpPorts> http = Optional.empty();
     private volatile Optional<KafkaPort> kafka = Optional.empty();
+    private volatile Optional<Tracing> tracing = Optional.empty();
     private volatile NodeSettings settings;
 
     // Set one by one during the start. If the start fails, the stop finds some of them null.
@@ -131,6 +134,7 @@ public final class QuorateServer implements AutoCloseable {
         this.access = new AccessGuard(door, random::nextBytes, options.auth().trustedProxies());
         this.log = new LogGrpcService(door, loop, settings.maxTopicBatchBytes());
         this.groups = new GroupGrpcService(loop);
+        this.inspection = new Inspection(options, loop, workers.inspect(), this::api, metrics, this::fail);
         this.health = new HealthReporter(loop);
     }
 
@@ -253,14 +257,18 @@ public final class QuorateServer implements AutoCloseable {
     }
 
     private void open(UnaryOperator<NodeRuntime.Seams> wrap) {
+        tracing = options.configuration()
+                .flatMap(TracesConfig::of)
+                .map(config -> new Tracing(config, settings, loop.clock()));
+        tracing.ifPresent(traces -> metrics.ifPresent(traces::countIn));
         List<BindableService> services = List.of(
-                log,
+                tracing.map(traces -> traces.withHeader(log)).orElse(log),
                 groups,
+                inspection.service(),
                 new TopicGrpcService(),
                 new SecurityGrpcService(options.auth().maxTokenLifetime(), loop, workers.login(), random::nextBytes),
                 new ClusterGrpcService(ServerVersion.current(), ServerVersion.commit()));
-        Listeners listeners =
-                new Listeners(options, entrances, loop, transport, door.unread(), clientGate, access, services);
+        Listeners listeners = new Listeners(options, entrances, loop, transport, door, clientGate, access, services);
         clientServer = listeners.openForClients(health);
         peerServer = listeners.openForPeers(peerGate);
         settings = options.settingsWith(clientServer.getPort(), peerServer.getPort());
@@ -275,10 +283,11 @@ public final class QuorateServer implements AutoCloseable {
                 access.trustedOrigin(),
                 clientPort(),
                 counted,
-                () -> CompletableFuture.supplyAsync(() -> api().view(), loop)));
+                () -> CompletableFuture.supplyAsync(() -> counted.prepareScrape(api()), loop)));
         http.ifPresent(HttpPorts::open);
         kafka.ifPresent(port -> onLoop(() -> port.open(
-                new Protocol.Host(door, loop, settings, listeners.leaderCalls(door), options.dataDirectory()))));
+                new Protocol.Host(door, loop, settings, listeners.leaderCalls(door), options.dataDirectory()),
+                workers.login())));
         clientGate.open();
         loop.execute(() -> health.watch(this::api));
         workers.background().execute(QuorateServer::prepare);
@@ -307,6 +316,7 @@ public final class QuorateServer implements AutoCloseable {
     /** Runs on the loop, so that no other task of the node runs during recovery. */
     private void startRuntime(UnaryOperator<NodeRuntime.Seams> wrap) {
         PrivateDirectory data = new PrivateDirectory(options.dataDirectory());
+        ReplicaObserver observer = inspection.beside(metrics);
         runtime = new NodeRuntime(
                 settings,
                 wrap.apply(new NodeRuntime.Seams(
@@ -319,13 +329,17 @@ public final class QuorateServer implements AutoCloseable {
                         workers.files(),
                         transport,
                         prng.split(),
-                        metrics.map(ReplicaObserver.class::cast).orElse(ReplicaObserver.NONE),
+                        tracing.map(traces -> traces.beside(observer)).orElse(observer),
                         this::fail)),
                 new SecuritySetup(firstAdministrator, entrances::view).withSecret(random::nextBytes));
         entrances.start(runtime.warnings());
+        inspection.attachTo(runtime);
         runtime.start();
         runtimeStarted = true;
+        inspection.start();
+        metrics.ifPresent(counted -> inspection.probe(counted, settings.nodeId()));
         entrances.borrowFiles(runtime::replicaCount);
+        tracing.ifPresent(traces -> traces.attachTo(door));
         door.open(runtime.security());
         entrances.auditTo(runtime.security()::audit);
         data.protect(options.tls().isPresent());
@@ -398,6 +412,7 @@ public final class QuorateServer implements AutoCloseable {
                 health.close();
                 door.openStreams().shutDown();
                 groups.shutDown();
+                inspection.shutDown();
                 kafka.ifPresent(KafkaPort::shutDown);
             });
             stopClients();
@@ -408,6 +423,7 @@ public final class QuorateServer implements AutoCloseable {
                 ports.close();
             });
             stopRuntime();
+            tracing.ifPresent(Tracing::close);
             CountDownLatch disconnected = new CountDownLatch(1);
             loop.execute(transport::close);
             loop.execute(disconnected::countDown);

@@ -3,10 +3,11 @@ package io.quorate.node.server;
 
 import io.quorate.node.NodeSettings;
 import io.quorate.node.config.AuthConfig;
+import io.quorate.node.config.EffectiveConfig;
 import io.quorate.node.config.HostPort;
 import io.quorate.node.config.NodeConfig;
 import io.quorate.node.config.TlsConfig;
-import io.quorate.node.protocol.http.HttpOptions;
+import io.quorate.node.protocol.http.exchange.HttpOptions;
 import io.quorate.raft.log.NodeId;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ import java.util.stream.Stream;
  * @param adminFile the file with the password of the first administrator
  * @param maxConnections limit of the connections at the client port and the Kafka port together
  * @param kafkaListen the address on which the node accepts Kafka's clients; empty if that port is off
+ * @param configuration the text and the source of each value, for operators; empty if a program has made the values
  */
 public record ServerOptions(
         NodeSettings settings,
@@ -50,7 +52,8 @@ public record ServerOptions(
         Optional<Path> adminFile,
         int maxConnections,
         AuthConfig auth,
-        Optional<InetSocketAddress> kafkaListen) {
+        Optional<InetSocketAddress> kafkaListen,
+        Optional<EffectiveConfig> configuration) {
     private static final String ANY_PORT = ":0";
 
     static {
@@ -68,6 +71,40 @@ public record ServerOptions(
         Objects.requireNonNull(metricsListen, "metricsListen");
         Objects.requireNonNull(onFatal, "onFatal");
         Objects.requireNonNull(http, "http");
+    }
+
+    /** Creates options whose values have no sources. */
+    public ServerOptions(
+            NodeSettings settings,
+            Path dataDirectory,
+            InetSocketAddress clientListen,
+            InetSocketAddress peerListen,
+            Optional<InetSocketAddress> metricsListen,
+            boolean faultInjection,
+            long maxUnreadBytes,
+            Consumer<Throwable> onFatal,
+            Optional<HttpOptions> http,
+            Optional<TlsConfig> tls,
+            Optional<Path> adminFile,
+            int maxConnections,
+            AuthConfig auth,
+            Optional<InetSocketAddress> kafkaListen) {
+        this(
+                settings,
+                dataDirectory,
+                clientListen,
+                peerListen,
+                metricsListen,
+                faultInjection,
+                maxUnreadBytes,
+                onFatal,
+                http,
+                tls,
+                adminFile,
+                maxConnections,
+                auth,
+                kafkaListen,
+                Optional.empty());
     }
 
     /** Uses the default limit for unread responses, and has neither HTTP nor TLS. */
@@ -118,7 +155,8 @@ public record ServerOptions(
                 config.adminFile(),
                 config.maxConnections(),
                 config.auth(),
-                config.kafkaListen().map(ServerOptions::resolve));
+                config.kafkaListen().map(ServerOptions::resolve),
+                config.configuration());
     }
 
     /** Returns a copy that also serves HTTP. */
@@ -151,7 +189,8 @@ public record ServerOptions(
                 adminFile,
                 maxConnections,
                 auth,
-                kafkaListen);
+                kafkaListen,
+                configuration);
     }
 
     /** Returns a copy that listens on any free ports of the same hosts. The advertised addresses stay. */
@@ -170,7 +209,8 @@ public record ServerOptions(
                 adminFile,
                 maxConnections,
                 auth,
-                kafkaListen.map(ServerOptions::anyPort));
+                kafkaListen.map(ServerOptions::anyPort),
+                configuration);
     }
 
     /** Returns the settings with the ports that were bound in place of port 0. */

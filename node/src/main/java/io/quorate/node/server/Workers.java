@@ -11,7 +11,8 @@ record Workers(
         WorkerThread files,
         WorkerThread background,
         WorkerThread decode,
-        WorkerThread login) {
+        WorkerThread login,
+        WorkerThread inspect) {
     /** These threads mostly wait for the disk, so there are more of them than processors. */
     private static final int FILES_THREADS = 16;
 
@@ -22,11 +23,12 @@ record Workers(
                 new WorkerThread(prefix + "files", FILES_THREADS, onUncaught),
                 new WorkerThread(prefix + "background", onUncaught),
                 new WorkerThread(prefix + "decode", onUncaught),
-                new WorkerThread(prefix + "login", onUncaught));
+                new WorkerThread(prefix + "login", onUncaught),
+                new WorkerThread(prefix + "inspect", onUncaught));
     }
 
     /** In the order in which they stop. */
     List<WorkerThread> all() {
-        return List.of(flush, read, files, background, decode, login);
+        return List.of(flush, read, files, background, decode, login, inspect);
     }
 }

@@ -84,6 +84,18 @@ public final class TimeSpan {
         return Duration.ofSeconds(seconds[0].longValueExact(), seconds[1].longValueExact());
     }
 
+    /** Formats an age, for example "340 ms", "12 s", "5 min" or "3 h". */
+    public static String age(long millis) {
+        if (millis < 1_000) {
+            return millis + " ms";
+        }
+        long seconds = millis / 1_000;
+        if (seconds < 120) {
+            return seconds + " s";
+        }
+        return seconds < 7_200 ? seconds / 60 + " min" : seconds / 3_600 + " h";
+    }
+
     /** A unit and its spellings. Formatting uses the first spelling. */
     private enum Unit {
         DAY(86_400_000_000_000L, "d", "day", "days"),

@@ -10,6 +10,7 @@ import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -51,6 +52,9 @@ public final class ClusterClock {
     /** The longest wait for the peers' clocks after a start. Each peer tells its clock at least every second. */
     static final long CHECK_MILLIS = 3_000;
 
+    /** The longest wait while a clock tells a later time. A node that boots later, or NTP, may still decide. */
+    static final long DISPUTED_CHECK_MILLIS = 60_000;
+
     private static final long COMPARE_EVERY_MILLIS = 1_000;
     private static final long NANOS_PER_MILLI = 1_000_000;
 
@@ -76,6 +80,9 @@ public final class ClusterClock {
 
     /** Whether the wait for the peers' clocks after the start has ended. */
     private boolean isChecked;
+
+    /** Whether the local clock or a peer's tells a later time than the one that this node believes. */
+    private boolean isDisputed;
 
     private HeardClocks heard;
 
@@ -154,7 +161,7 @@ public final class ClusterClock {
      * timestamp meanwhile: with one that is too early, retention would delete them at once.
      */
     public boolean isBeingChecked() {
-        return !isChecked && monotonicMillis() - startedAt < CHECK_MILLIS;
+        return !isChecked && monotonicMillis() - startedAt < (isDisputed ? DISPUTED_CHECK_MILLIS : CHECK_MILLIS);
     }
 
     /** A node of the first release tells no clock, so a wait for it would only pause the writers. */
@@ -227,6 +234,7 @@ public final class ClusterClock {
             ahead = steady.withoutLeapBack(ahead + monotonic, monotonic) - monotonic;
         }
         isChecked |= heard.isConfirmed();
+        isDisputed = Collections.max(clocks) - (ahead + monotonic) > DIFFERENCE_MILLIS;
         ownAhead = own - monotonic;
         comparedAt = monotonic;
         if (monotonic - notedAt >= ClockMemory.NOTE_EVERY_MILLIS) {

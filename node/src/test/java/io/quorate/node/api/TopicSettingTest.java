@@ -135,7 +135,11 @@ class TopicSettingTest {
                 .mapToLong(row -> framingBytes
                         + row.name().length()
                         + switch (row.type().kind()) {
-                            case STRING, LIST -> SettingType.MAX_CHARS;
+                            // The limits of a choice spell out each of its values.
+                            case STRING, LIST ->
+                                row.type().limits().startsWith("one of ")
+                                        ? row.type().limits().length()
+                                        : SettingType.MAX_CHARS;
                             case BOOLEAN, INT, LONG, DOUBLE ->
                                 String.valueOf(-Double.MIN_NORMAL).length();
                         })

@@ -73,6 +73,20 @@ class AmnesiaTest {
     }
 
     @Test
+    @DisplayName("is not confused with a founder that still waits for its first admission")
+    void newFounder() {
+        VirtualCluster forming = new VirtualCluster(3);
+        forming.network().drop((from, message) -> from.value() == 2 && message instanceof PeerMessage.Standing);
+        forming.all().forEach(VirtualNode::start);
+        forming.run(3_000);
+
+        ClusterView.NodeView seen = forming.node(2).api().view().nodes().get(2);
+
+        assertEquals(ClusterView.Standing.ACTIVE, seen.standing());
+        assertEquals("node 3 is new, and waits until enough of its peers have answered it", seen.trouble());
+    }
+
+    @Test
     @DisplayName("sends no message in any group, and reports the reason and the cure")
     void saysWhy() {
         cluster.topic("t");

@@ -119,6 +119,16 @@ class ClassicMembersTest {
         return Payload.wrap(bytes.array(), 0, bytes.position());
     }
 
+    /** The metadata of a cooperative consumer that has these partitions of "orders", in version 1. */
+    private static Payload owning(int... partitions) {
+        byte[] owned = consumerBytes("orders", partitions).toByteArray();
+        ByteBuffer bytes = ByteBuffer.allocate(128).putShort((short) 1).putInt(1);
+        bytes.putShort((short) 6).put("orders".getBytes(StandardCharsets.UTF_8));
+        bytes.putInt(4).put("user".getBytes(StandardCharsets.UTF_8));
+        bytes.put(owned, Short.BYTES, owned.length - Short.BYTES);
+        return Payload.wrap(bytes.array(), 0, bytes.position());
+    }
+
     private ClassicGroupApi api() {
         return VirtualGroup.api(coordinator).classic();
     }
@@ -337,6 +347,33 @@ class ClassicMembersTest {
         assertFalse(follower.heartbeat().value());
         new Member("", "pod-a").leave().value();
         assertRefused(Reason.UNKNOWN_MEMBER, other.joined);
+    }
+
+    @Test
+    @DisplayName("rebalances for a restarted static member whose earlier process still had to give up a partition")
+    void staticMemberRestartsBeforeItRevokes() {
+        becomeStableWithLeaderOwning(0, 2, 3, 7);
+
+        new Member("heir", "pod-a").join(true);
+
+        assertFalse(follower.heartbeat().value());
+    }
+
+    @Test
+    @DisplayName("does not rebalance for a restarted static member whose earlier process could keep all its partitions")
+    void staticMemberRestartsWithNothingToRevoke() {
+        becomeStableWithLeaderOwning(0, 7);
+
+        assertTrue(new Member("heir", "pod-a").join(true).value().isAssigned());
+
+        assertTrue(follower.heartbeat().value());
+    }
+
+    private void becomeStableWithLeaderOwning(int... partitions) {
+        leader.metadata = owning(partitions);
+        leader.join(false);
+        follower.join(false);
+        becomeStable();
     }
 
     @Test

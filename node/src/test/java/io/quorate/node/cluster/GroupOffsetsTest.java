@@ -468,7 +468,7 @@ class GroupOffsetsTest {
                                         .reduce(name, String::concat),
                                 point.getValue()));
             } else if (metric instanceof CounterSnapshot counter) {
-                values.put(name, counter.getDataPoints().get(0).getValue());
+                counter.getDataPoints().forEach(point -> values.merge(name, point.getValue(), Double::sum));
             }
         }
         return values;

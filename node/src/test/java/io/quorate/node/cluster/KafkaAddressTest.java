@@ -31,7 +31,7 @@ class KafkaAddressTest {
         cluster.run(3_000);
     }
 
-    private static PeerMessage atLevel1(PeerMessage.Status status) {
+    static PeerMessage atLevel1(PeerMessage.Status status) {
         return new PeerMessage.Status(
                 status.clientAddress(),
                 status.incarnation(),
@@ -44,7 +44,8 @@ class KafkaAddressTest {
                 1,
                 status.clock(),
                 status.lineage(),
-                status.kafkaAddress());
+                status.kafkaAddress(),
+                status.zone());
     }
 
     private List<String> warningsAboutKafka() {

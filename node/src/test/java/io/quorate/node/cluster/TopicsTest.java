@@ -250,6 +250,25 @@ class TopicsTest {
     }
 
     @Test
+    @DisplayName("a repeated request for the topic that has filled the cluster is told that the topic exists")
+    void repeatedAtTheLimit() {
+        VirtualCluster full = VirtualCluster.started(1);
+        full.topic("first");
+        // The registry is enough here: the node need not open 11,000 logs.
+        full.node(1).holdBackground(0);
+        for (int number = 0; number < 11; number++) {
+            full.create("t" + number, 1_000, 1, 0).value();
+        }
+
+        assertEquals(
+                Reason.TOPIC_EXISTS, full.create("t10", 1_000, 1, 0).refusal().reason());
+        assertTrue(full.create("t11", 1_000, 1, 0).refusal().message().contains("allows at most 12000"));
+        assertEquals(
+                Reason.INVALID_ARGUMENT,
+                full.create("t10", Integer.MAX_VALUE, 1, 0).refusal().reason());
+    }
+
+    @Test
     @DisplayName("a topic can get more partitions, not fewer, and they serve at once")
     void growing() {
         TopicPartition first = cluster.topic("orders");

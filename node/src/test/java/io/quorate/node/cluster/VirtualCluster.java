@@ -137,6 +137,11 @@ final class VirtualCluster {
         node(number).configure(settings(new NodeId(number), addresses, false).withKafkaAddress(address));
     }
 
+    /** Gives a founder a zone, or none if it is empty, from its next start on. */
+    void putInZone(int number, String zone) {
+        node(number).configure(settings(new NodeId(number), addresses, false).withZone(zone));
+    }
+
     /** Adds and starts a node, and waits until it is ready. */
     void join(int number) {
         change(new ClusterChange.AddNode(number, "peer-" + number + ":75")).value();

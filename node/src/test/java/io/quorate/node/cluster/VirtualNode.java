@@ -9,6 +9,7 @@ import io.quorate.node.NodeRuntime;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.cluster.admission.Adoption;
+import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.Clock;
@@ -156,6 +157,9 @@ final class VirtualNode {
     /** The disk as the process sees it. Takes effect at the next start. */
     Function<SimulatedDisk, Disk> seenDisk = plain -> plain;
 
+    /** Receives the parts on which reports rest, once the node is admitted. Takes effect at the next start. */
+    Consumer<Sources> onAdmitted = sources -> {};
+
     /** Receives the error that stops the node. Takes effect at the next start. */
     Consumer<Throwable> onFatal = cause -> this.fatal = cause;
 
@@ -227,6 +231,7 @@ final class VirtualNode {
                         observer,
                         onFatal),
                 security);
+        runtime.whenAdmitted(onAdmitted);
         runtime.start();
     }
 

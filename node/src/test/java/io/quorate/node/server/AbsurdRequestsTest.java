@@ -13,6 +13,7 @@ import com.google.protobuf.Message;
 import com.google.rpc.ErrorInfo;
 import io.grpc.MethodDescriptor;
 import io.quorate.node.testing.AnyCall;
+import io.quorate.v1.InspectionServiceGrpc;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,7 +59,10 @@ class AbsurdRequestsTest {
     @TestFactory
     @DisplayName("succeeds or is refused with a reason, but never as INTERNAL:")
     Stream<DynamicTest> absurdValues() {
-        return AnyCall.methods()
+        // A watch does not end by itself.
+        Stream<MethodDescriptor<?, ?>> inspection = InspectionServiceGrpc.getServiceDescriptor().getMethods().stream()
+                .filter(method -> method.getType().serverSendsOneMessage());
+        return Stream.concat(AnyCall.methods(), inspection)
                 .map(method -> DynamicTest.dynamicTest(method.getBareMethodName(), () -> tryAll(method)));
     }
 

@@ -10,10 +10,12 @@ import com.google.protobuf.Message;
 import io.quorate.node.testing.Await;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.GroupServiceGrpc;
+import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.ReadResponse;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
+import io.quorate.v1.WatchClusterRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -84,11 +86,21 @@ class AccessMatrixTest {
         admin.ask(GroupServiceGrpc.getCommitMethod(), "{group: secret, offsets: [{topic: orders}]}")
                 .value();
         join(admin, "mixed", "orders, secret");
-        Guest ann = cluster.user("ann", "read topic orders", "delete group mixed");
+        // An offset beyond the end makes a finding that names the topic.
+        admin.ask(
+                        GroupServiceGrpc.getCommitMethod(),
+                        "{group: beyond, offsets: [{topic: secret, offset: 5}, {topic: orders}]}")
+                .value();
+        Guest ann = cluster.user("ann", "read topic orders", "delete group mixed", "describe group beyond");
         List<Function<Guest, Guest.Answer<?>>> questions = List.of(
                 guest -> guest.ask(TopicServiceGrpc.getListTopicsMethod(), "{}"),
                 guest -> guest.ask(ClusterServiceGrpc.getDescribeClusterMethod(), "{}"),
                 guest -> guest.ask(GroupServiceGrpc.getListGroupsMethod(), "{}"),
+                guest -> guest.ask(InspectionServiceGrpc.getListTopicSummariesMethod(), "{internal: true}"),
+                guest -> guest.ask(InspectionServiceGrpc.getListPartitionSummariesMethod(), "{}"),
+                guest -> guest.ask(InspectionServiceGrpc.getListGroupSummariesMethod(), "{}"),
+                guest -> guest.ask(InspectionServiceGrpc.getGetGroupLagMethod(), "{group: mixed}"),
+                guest -> guest.ask(InspectionServiceGrpc.getExplainMethod(), "{group: beyond}"),
                 guest -> guest.ask(GroupServiceGrpc.getDescribeGroupMethod(), "{group: mixed}"),
                 guest -> guest.ask(GroupServiceGrpc.getGetOffsetsMethod(), "{group: mixed}"),
                 guest -> guest.ask(
@@ -100,7 +112,12 @@ class AccessMatrixTest {
             assertTrue(question.apply(admin).toString().contains("secret"));
             String seen = question.apply(ann).toString();
             assertFalse(seen.contains("secret") || seen.contains("@"), seen);
-            assertTrue(seen.contains("orders") || seen.contains("mixed") || seen.contains("BEYOND_TAIL"), seen);
+            assertTrue(
+                    seen.contains("orders")
+                            || seen.contains("mixed")
+                            || seen.contains("beyond")
+                            || seen.contains("BEYOND_TAIL"),
+                    seen);
         }
     }
 
@@ -125,15 +142,22 @@ class AccessMatrixTest {
     }
 
     @Test
-    @DisplayName("ends local and forwarded reads and a membership within five seconds, and leaves other users alone")
+    @DisplayName(
+            "ends local and forwarded reads, a membership and a watch within five seconds, and leaves other users alone")
     void revokes() throws Exception {
         Guest cleo = cluster.user("cleo", "read topic orders", "read group team");
         List<Guest.Call<?, ?>> losingRight = new ArrayList<>(followEverywhere(cleo));
         losingRight.add(join(cleo, "team", "orders"));
+        Guest.Call<?, ?> watch = cluster.user("cora", "describe cluster")
+                .open(InspectionServiceGrpc.getWatchClusterMethod(), WatchClusterRequest.getDefaultInstance());
+        watch.grpc.halfClose();
+        Await.until("the watch begins", () -> !watch.responses.isEmpty());
+        losingRight.add(watch);
         List<Guest.Call<?, ReadResponse>> losingLogin = followEverywhere(cluster.user("dan", "read topic orders"));
         List<Guest.Call<?, ReadResponse>> staying = followEverywhere(admin);
 
         cluster.deny("cleo", "read topic orders");
+        cluster.deny("cora", "describe cluster");
         admin.ask(SecurityServiceGrpc.getAlterUserMethod(), "{user: dan, disabled: true}")
                 .value();
 

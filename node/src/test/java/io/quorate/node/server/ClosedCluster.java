@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.config.TlsConfig;
 import io.quorate.node.config.TlsMode;
-import io.quorate.node.protocol.http.HttpOptions;
+import io.quorate.node.protocol.http.exchange.HttpOptions;
 import io.quorate.node.testing.Await;
 import io.quorate.node.testing.Certificates;
 import io.quorate.v1.ClusterServiceGrpc;

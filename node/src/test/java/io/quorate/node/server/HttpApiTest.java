@@ -52,7 +52,7 @@ class HttpApiTest {
     }
 
     /** @param httpPort 0: a free port */
-    private static ServerOptions options(Path directory, int httpPort) throws IOException {
+    static ServerOptions options(Path directory, int httpPort) throws IOException {
         return options(directory, httpPort, Map.of());
     }
 

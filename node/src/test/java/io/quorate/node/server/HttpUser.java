@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -25,7 +26,7 @@ final class HttpUser {
     HttpUser(int port) throws IOException, InterruptedException {
         this.port = port;
         this.description =
-                JsonParser.parseString(send("GET", "/openapi.json", "").body());
+                JsonParser.parseString(send("GET", "/openapi.json", new byte[0]).body());
     }
 
     record Answer(int status, String body) {
@@ -56,7 +57,11 @@ final class HttpUser {
 
     /** @param body JSON with single quotes in place of double ones */
     Answer ask(String method, String path, String body, String... headers) throws IOException, InterruptedException {
-        HttpResponse<String> response = send(method, path, body.replace('\'', '"'), headers);
+        return ask(method, path, body.replace('\'', '"').getBytes(UTF_8), headers);
+    }
+
+    Answer ask(String method, String path, byte[] body, String... headers) throws IOException, InterruptedException {
+        HttpResponse<String> response = send(method, path, body, headers);
         String route = find(description, "paths").getAsJsonObject().keySet().stream()
                 .filter(template -> response.uri().getRawPath().matches(template.replaceAll("\\{\\w+}", "[^/]+")))
                 .findFirst()
@@ -71,19 +76,24 @@ final class HttpUser {
         return new Answer(response.statusCode(), response.body());
     }
 
-    private HttpResponse<String> send(String method, String path, String body, String... headers)
+    private HttpResponse<String> send(String method, String path, byte[] body, String... headers)
             throws IOException, InterruptedException {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
-                .method(method, HttpRequest.BodyPublishers.ofString(body))
+                .method(method, HttpRequest.BodyPublishers.ofByteArray(body))
                 .header("Content-Type", "application/json; charset=UTF-8");
-        return client.send(
-                (headers.length == 0 ? request : request.headers(headers)).build(),
-                HttpResponse.BodyHandlers.ofString());
+        for (int at = 0; at < headers.length; at += 2) {
+            request.setHeader(headers[at], headers[at + 1]);
+        }
+        return client.send(request.build(), HttpResponse.BodyHandlers.ofString());
     }
 
     /** Stricter than OpenAPI: a field that the schema does not name is a mistake too. */
     private void assertFits(JsonElement value, JsonElement definition) {
         JsonObject schema = definition.getAsJsonObject();
+        if (schema.has("allOf")) {
+            schema.getAsJsonArray("allOf").forEach(part -> assertFits(value, part));
+            return;
+        }
         if (schema.has("$ref")) {
             assertFits(
                     value,

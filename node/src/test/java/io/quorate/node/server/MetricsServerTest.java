@@ -2,12 +2,14 @@
 package io.quorate.node.server;
 
 import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.StatusRuntimeException;
+import io.quorate.node.testing.Await;
 import io.quorate.v1.AppendRequest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -65,6 +67,10 @@ class MetricsServerTest {
         return response;
     }
 
+    private String scrapeText(int node) {
+        return assertDoesNotThrow(() -> scrape(node).body());
+    }
+
     /** The value of a series, written as in the text format. */
     private static double value(String text, String series) {
         return text.lines()
@@ -108,6 +114,18 @@ class MetricsServerTest {
                 () -> assertEquals(0, value(text, "quorate_replicas_without_leader")),
                 () -> assertEquals(2, value(text, "quorate_topic_partitions_led{topic=\"demo\"}")),
                 () -> assertEquals(4, value(text, "quorate_topic_high_watermarks{topic=\"demo\"}")),
+                () -> assertEquals(4, value(text, "quorate_topic_append_records_total{topic=\"demo\"}")),
+                () -> assertEquals(
+                        value(text, "quorate_append_bytes_total"),
+                        value(text, "quorate_topic_append_bytes_total{topic=\"demo\"}")),
+                () -> assertEquals(
+                        value(text, "quorate_read_bytes_total"),
+                        value(text, "quorate_topic_read_bytes_total{topic=\"demo\"}")),
+                () -> assertTrue(value(text, "quorate_topic_stored_bytes{topic=\"demo\"}") > 0),
+                () -> assertEquals(2, value(text, "quorate_partitions")),
+                () -> assertEquals(0, value(text, "quorate_partitions_without_spare")),
+                () -> assertEquals(1, value(text, "quorate_registry_leader_id")),
+                () -> assertEquals(1, value(text, "quorate_admitted")),
                 () -> assertEquals(0, value(text, "quorate_disk_stalled")),
                 () -> assertTrue(text.contains("quorate_node_info{cluster=\"")));
     }
@@ -125,6 +143,7 @@ class MetricsServerTest {
                 shown.put(row.group(1), row.group(2));
             }
         }
+        Await.until("a round trip", () -> scrapeText(1).contains("quorate_peer_round_trip_seconds_count{peer=\"2\"}"));
         TreeMap<String, String> served = new TreeMap<>();
         for (int node = 1; node <= 3; node++) {
             scrape(node)
@@ -136,6 +155,9 @@ class MetricsServerTest {
         }
         // This gauge exists only if the node watches its free space, and this test's nodes do not.
         served.put("quorate_disk_free_bytes", "gauge");
+        // The page has only a choice of the library's metrics, and one of them needs Linux.
+        served.keySet().removeIf(name -> !name.startsWith("quorate_") && !shown.containsKey(name));
+        served.putIfAbsent("process_resident_memory_bytes", "gauge");
 
         assertEquals(shown, served);
     }

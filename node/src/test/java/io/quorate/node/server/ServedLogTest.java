@@ -237,7 +237,9 @@ class ServedLogTest {
                         "grpc.reflection.v1alpha.ServerReflection",
                         "quorate.v1.ClusterService",
                         "quorate.v1.GroupService",
+                        "quorate.v1.InspectionService",
                         "quorate.v1.LogService",
+                        "quorate.v1.SearchService",
                         "quorate.v1.SecurityService",
                         "quorate.v1.TopicService"),
                 answer.get().getListServicesResponse().getServiceList().stream()

@@ -2,6 +2,7 @@
 package io.quorate.node.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class UnadmittedMetricsTest {
     @Test
-    @DisplayName("serves its metrics")
+    @DisplayName("serves its metrics, which say that it is not admitted")
     void metrics(@TempDir Path directory) throws Exception {
         try (ServerCluster cluster = new ServerCluster(directory, 3).withMetrics()) {
             URI address = URI.create(
@@ -27,6 +28,7 @@ class UnadmittedMetricsTest {
                     .send(HttpRequest.newBuilder(address).build(), HttpResponse.BodyHandlers.ofString());
 
             assertEquals(200, response.statusCode(), response.body());
+            assertTrue(response.body().contains("\nquorate_admitted 0.0\n"), response.body());
         }
     }
 }

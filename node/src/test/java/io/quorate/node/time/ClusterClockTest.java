@@ -185,6 +185,27 @@ class ClusterClockTest {
         }
 
         @Test
+        @DisplayName("waits longer for a third clock while it believes the earlier of two")
+        void checkOfTwoThatDiffer() {
+            ClusterClock decided = clockOf(3);
+            ClusterClock undecided = clockOf(3);
+            for (long passed = 0; passed < ClusterClock.DISPUTED_CHECK_MILLIS; passed += 1_000) {
+                undecided.hear(SECOND, steady(machine.wallMillis - HOUR));
+                assertTrue(undecided.isBeingChecked(), "after " + passed + " ms");
+                if (passed == 2 * ClusterClock.CHECK_MILLIS) {
+                    decided.hear(SECOND, steady(machine.wallMillis - HOUR));
+                    assertTrue(decided.isBeingChecked());
+                    decided.hear(THIRD, steady(machine.wallMillis));
+                    assertFalse(decided.isBeingChecked());
+                    assertNear(machine.wallMillis, decided.millis());
+                }
+                pass(undecided, 1_000);
+            }
+
+            assertFalse(undecided.isBeingChecked());
+        }
+
+        @Test
         @DisplayName("does not follow its own clock into the past while it hears no majority")
         void aloneInThePast() {
             clockOf(1);

@@ -6,7 +6,9 @@ import java.util.List;
 
 /** The reason why a running node is not admitted. */
 public enum Absence {
-    /** The node asks for admission with a new or wiped disk. */
+    /** A founder asks for its first admission, and no other disk of it is known. */
+    NEW,
+    /** The node asks for admission with an empty disk, and is no new founder. */
     EMPTY_DISK,
     COPY,
     OUTDATED,
@@ -21,6 +23,7 @@ public enum Absence {
         String anew = DirectoryAdvice.startAnew(node, DirectoryAdvice.ITS_DIRECTORY);
         String atStake = DirectoryAdvice.onlyCopies(node, onlyCopies);
         return switch (this) {
+            case NEW -> "node " + node + " is new, and waits until enough of its peers have answered it";
             case EMPTY_DISK ->
                 onlyCopies.isEmpty()
                         ? ""

@@ -141,10 +141,16 @@ public final class PeerGuard {
         }
         return Optional.of(
                 switch (asker.origin()) {
-                    case ORIGINAL -> Absence.EMPTY_DISK;
+                    case ORIGINAL -> isFirstDisk(node, asker.incarnation()) ? Absence.NEW : Absence.EMPTY_DISK;
                     case COPY -> Absence.COPY;
                     case OUTDATED -> Absence.OUTDATED;
                 });
+    }
+
+    private boolean isFirstDisk(NodeId node, long incarnation) {
+        Standing standing = standingOf(node, incarnation);
+        return standing.admission() == 0
+                && (standing.verdict() == Verdict.FIRST || standing.verdict() == Verdict.ADMITTED);
     }
 
     /** The peer has restarted. Its messages do not count until it has sent a status. */

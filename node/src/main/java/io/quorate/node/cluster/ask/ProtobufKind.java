@@ -4,6 +4,7 @@ package io.quorate.node.cluster.ask;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
@@ -19,6 +20,9 @@ import java.util.function.Consumer;
  */
 public record ProtobufKind<Q extends MessageLite, R extends MessageLite>(
         int kind, Parser<Q> requests, Parser<R> responses) {
+    /** An answer is one message in one frame. A peer ends the stream of entries if a frame is much larger than this. */
+    private static final int MAX_ANSWER_BYTES = 4 << 20;
+
     public Question<R> question(Q request) {
         return new Asked<>(this, request);
     }
@@ -28,7 +32,18 @@ public record ProtobufKind<Q extends MessageLite, R extends MessageLite>(
         questions.<R, Asked<Q, R>>add(
                 kind,
                 in -> new Asked<>(this, parse(requests, in)),
-                (asked, answer) -> handler.accept(asked.request(), answer));
+                (asked, answer) ->
+                        handler.accept(asked.request(), result -> answer.accept(result.flatMap(this::ifItFits))));
+    }
+
+    private Result<R> ifItFits(R response) {
+        int bytes = response.getSerializedSize();
+        return bytes <= MAX_ANSWER_BYTES
+                ? new Result.Ok<>(response)
+                : new Result.Refused<>(Refusal.of(
+                        Refusal.Reason.LIMIT_REACHED,
+                        "the answer has " + bytes + " bytes, the limit between nodes is " + MAX_ANSWER_BYTES
+                                + "; ask the node itself"));
     }
 
     private static <M> M parse(Parser<M> parser, FieldReader in) {

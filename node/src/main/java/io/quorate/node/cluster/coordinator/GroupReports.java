@@ -17,6 +17,7 @@ import io.quorate.node.api.GroupOffsets.Owner;
 import io.quorate.node.api.GroupOffsets.Position;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.coordinator.state.ConsumerProtocol;
 import io.quorate.node.cluster.coordinator.state.Group;
 import io.quorate.node.cluster.coordinator.state.Group.Ownership;
 import io.quorate.node.cluster.coordinator.state.GroupRefusals;
@@ -25,6 +26,7 @@ import io.quorate.node.cluster.coordinator.state.Member;
 import io.quorate.node.cluster.coordinator.state.Round;
 import io.quorate.node.replication.replica.Replica;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,6 +38,12 @@ import java.util.stream.Stream;
 
 /** Describes the groups of a coordinator. Positions come without marks, which other nodes know. Event loop only. */
 public final class GroupReports {
+    /**
+     * @param group     without its positions
+     * @param positions looks up each position when it is taken
+     */
+    public record Outline(GroupDescription group, Iterator<Position> positions) {}
+
     private final Replica replica;
     private final GroupStateMachine machine;
     private final TopicCatalog catalog;
@@ -75,21 +83,38 @@ public final class GroupReports {
     }
 
     public Result<GroupDescription> describe(String name) {
+        return find(name).map(group -> description(group, positions(group, topicsOf(group))));
+    }
+
+    /** Like {@link #describe}, for a caller that spreads the work over several turns of the loop. */
+    public Result<Outline> outline(String name) {
+        return find(name).map(group -> {
+            Map<Long, Ownership> owners = ownersOf(group);
+            List<TopicPartition> partitions = partitionsOf(topicsOf(group)).toList();
+            return new Outline(
+                    description(group, List.of()),
+                    partitions.stream()
+                            .map(partition -> position(group, owners, partition))
+                            .iterator());
+        });
+    }
+
+    private GroupDescription description(Group group, List<Position> positions) {
+        String name = group.name();
         Optional<LiveGroup> members = Optional.ofNullable(live.get(name));
         Optional<LiveClassicGroup> classicMembers = classic.live(name);
-        return find(name)
-                .map(group -> new GroupDescription(
-                        summary(group),
-                        classicMembers.map(LiveClassicGroup::views).orElseGet(() -> members.stream()
-                                .flatMap(all -> all.sessions().stream())
-                                .map(MemberSession::view)
-                                .toList()),
-                        positions(group, topicsOf(group)),
-                        expiry.dueMillis(group),
-                        replica.context().time().millis(),
-                        members.map(all -> all.plan().trouble(name))
-                                .or(() -> classicMembers.map(LiveClassicGroup::trouble))
-                                .orElse("")));
+        return new GroupDescription(
+                summary(group),
+                classicMembers.map(LiveClassicGroup::views).orElseGet(() -> members.stream()
+                        .flatMap(all -> all.sessions().stream())
+                        .map(MemberSession::view)
+                        .toList()),
+                positions,
+                expiry.dueMillis(group),
+                replica.context().time().millis(),
+                members.map(all -> all.plan().trouble(name))
+                        .or(() -> classicMembers.map(LiveClassicGroup::trouble))
+                        .orElse(""));
     }
 
     public List<Listing> listings() {

@@ -3,14 +3,19 @@ package io.quorate.node.cluster.events;
 
 import io.quorate.logstore.Damage;
 import io.quorate.node.api.ClusterView.SpaceLevel;
+import io.quorate.node.api.EventFacts;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.LostRecords;
+import io.quorate.node.api.NodeEvent;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.seam.Clock;
+import io.quorate.raft.CampaignCause;
 import io.quorate.raft.Membership;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.NodeId;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 
@@ -19,16 +24,36 @@ public final class EventObserver implements ReplicaObserver {
     private final FlightRecorder recorder;
     private final RefusalCounts refusals;
     private final LongFunction<String> names;
-    /** Groups that this node leads, and in which generation. */
-    private final TreeMap<Long, Long> led = new TreeMap<>();
+    private final Offsets offsets;
+    private final Clock clock;
+
+    /** Groups that this node leads. */
+    private final TreeMap<Long, Lead> led = new TreeMap<>();
+    /** Groups whose replica here knows no leader. */
+    private final TreeMap<Long, Vacancy> vacant = new TreeMap<>();
     /** Pre-votes in a row, by group id. The count is removed when the replica starts an election or finds a leader. */
     private final TreeMap<Long, Long> preVotes = new TreeMap<>();
 
     /** Pre-votes of peers that this node has refused, counted in the same way. */
     private final TreeMap<Long, Long> refusedPreVotes = new TreeMap<>();
 
+    private long stalledNanos;
+
+    /** Finds the first offset in or after an entry of a partition. */
+    public interface Offsets {
+        OptionalLong at(long groupId, long index);
+    }
+
+    private record Lead(long generation, long sinceNanos) {}
+
+    /** @param cause that of the first campaign; empty before it */
+    private record Vacancy(long sinceNanos, String cause) {}
+
     /** @param names returns the readable name for a group id */
-    public EventObserver(FlightRecorder recorder, RefusalCounts refusals, LongFunction<String> names) {
+    public EventObserver(
+            FlightRecorder recorder, RefusalCounts refusals, LongFunction<String> names, Offsets offsets, Clock clock) {
+        this.offsets = offsets;
+        this.clock = clock;
         this.recorder = recorder;
         this.refusals = refusals;
         this.names = names;
@@ -36,6 +61,7 @@ public final class EventObserver implements ReplicaObserver {
 
     @Override
     public void onOpened(long groupId, NodeId member, Membership membership) {
+        vacant.put(groupId, new Vacancy(clock.nanoTime(), ""));
         recorder.record(
                 EventKind.REPLICA_OPENED, groupId, 0, 0, names.apply(groupId) + ", voters " + membership.voters());
     }
@@ -52,29 +78,42 @@ public final class EventObserver implements ReplicaObserver {
             refusedPreVotes.remove(groupId);
         }
         if (event instanceof RaftEvent.BecameLeader leader) {
-            led.put(groupId, leader.term());
-            record(EventKind.BECAME_LEADER, groupId, event, 0, "log ends at index " + leader.lastIndex());
+            onLeading(groupId, leader);
         } else if (event instanceof RaftEvent.BecameFollower follower) {
-            Long lost = led.remove(groupId);
-            if (lost != null) {
-                recorder.record(EventKind.LEADERSHIP_LOST, groupId, lost, 0, follower.reason());
-            } else {
-                record(EventKind.BECAME_FOLLOWER, groupId, event, 0, follower.reason());
+            noteVacancy(groupId, "");
+            if (!endLead(groupId, follower.cause().name(), follower.reason())) {
+                record(EventKind.BECAME_FOLLOWER, groupId, event, 0, follower.reason(), because(follower.cause()));
             }
         } else if (event instanceof RaftEvent.FollowsLeader follows) {
+            vacant.remove(groupId);
             record(EventKind.FOLLOWS_LEADER, groupId, event, follows.leader().value(), "");
         } else if (event instanceof RaftEvent.BecamePreCandidate candidate) {
+            noteVacancy(groupId, candidate.cause().name());
             onPreVote(groupId, candidate);
         } else if (event instanceof RaftEvent.BecameCandidate) {
+            // Only at the wish of its leader does a follower stand without a pre-vote.
+            noteVacancy(groupId, vacant.containsKey(groupId) ? CampaignCause.NO_LEADER.name() : "HANDED_OVER");
             record(EventKind.ELECTION_STARTED, groupId, event, 0, "");
         } else if (event instanceof RaftEvent.VoteGranted granted) {
             record(EventKind.VOTE_GRANTED, groupId, event, granted.candidate().value(), "");
         } else if (event instanceof RaftEvent.VoteRefused refused) {
-            record(EventKind.VOTE_REFUSED, groupId, event, refused.candidate().value(), refused.reason());
+            record(
+                    EventKind.VOTE_REFUSED,
+                    groupId,
+                    event,
+                    refused.candidate().value(),
+                    refused.reason(),
+                    because(refused.cause()));
         } else if (event instanceof RaftEvent.PreVoteRefused refused) {
             onPreVoteRefused(groupId, refused);
         } else if (event instanceof RaftEvent.LogTruncated truncated) {
-            record(EventKind.LOG_TRUNCATED, groupId, event, 0, "from index " + truncated.fromIndex());
+            record(
+                    EventKind.LOG_TRUNCATED,
+                    groupId,
+                    event,
+                    0,
+                    "from index " + truncated.fromIndex(),
+                    EventFacts.NONE.at(offsets.at(groupId, truncated.fromIndex())));
         } else if (event instanceof RaftEvent.AcknowledgedMissing missing) {
             record(
                     EventKind.RAFT,
@@ -110,18 +149,56 @@ public final class EventObserver implements ReplicaObserver {
         }
     }
 
+    private void noteVacancy(long groupId, String cause) {
+        vacant.merge(
+                groupId,
+                new Vacancy(clock.nanoTime(), cause),
+                (known, now) -> known.cause().isEmpty() ? new Vacancy(known.sinceNanos(), cause) : known);
+    }
+
+    private void onLeading(long groupId, RaftEvent.BecameLeader leader) {
+        long now = clock.nanoTime();
+        led.put(groupId, new Lead(leader.term(), now));
+        Vacancy vacancy = vacant.remove(groupId);
+        EventFacts facts = vacancy == null
+                ? EventFacts.NONE
+                : EventFacts.because(vacancy.cause()).lasting(now - vacancy.sinceNanos());
+        record(
+                EventKind.BECAME_LEADER,
+                groupId,
+                leader,
+                0,
+                "log ends at index " + leader.lastIndex(),
+                facts.at(offsets.at(groupId, leader.lastIndex())));
+    }
+
+    /** Returns false if this node did not lead the group. */
+    private boolean endLead(long groupId, String cause, String detail) {
+        Lead lost = led.remove(groupId);
+        if (lost != null) {
+            EventFacts facts = EventFacts.because(cause).lasting(clock.nanoTime() - lost.sinceNanos());
+            recorder.record(EventKind.LEADERSHIP_LOST, groupId, lost.generation(), 0, detail, facts);
+        }
+        return lost != null;
+    }
+
+    private static EventFacts because(Enum<?> cause) {
+        return EventFacts.because(cause.name());
+    }
+
     /** Records only the 1st, 10th, 100th pre-vote and so on, because a replica in a minority retries without end. */
     private void onPreVote(long groupId, RaftEvent.BecamePreCandidate candidate) {
         long times = preVotes.merge(groupId, 1L, Long::sum);
         if (times == 1) {
-            record(EventKind.PRE_VOTE_STARTED, groupId, candidate, 0, candidate.reason());
+            record(EventKind.PRE_VOTE_STARTED, groupId, candidate, 0, candidate.reason(), because(candidate.cause()));
         } else if (isPowerOfTen(times)) {
             record(
                     EventKind.PRE_VOTE_STARTED,
                     groupId,
                     candidate,
                     0,
-                    candidate.reason() + ", for the " + times + "th time in a row");
+                    candidate.reason() + ", for the " + times + "th time in a row",
+                    because(candidate.cause()));
         }
     }
 
@@ -134,7 +211,8 @@ public final class EventObserver implements ReplicaObserver {
                     groupId,
                     refused,
                     refused.candidate().value(),
-                    refused.reason() + again);
+                    refused.reason() + again,
+                    because(refused.cause()));
         }
     }
 
@@ -147,9 +225,13 @@ public final class EventObserver implements ReplicaObserver {
     }
 
     private void record(EventKind kind, long groupId, RaftEvent event, int peer, String detail) {
+        record(kind, groupId, event, peer, detail, EventFacts.NONE);
+    }
+
+    private void record(EventKind kind, long groupId, RaftEvent event, int peer, String detail, EventFacts facts) {
         // Raft uses member ids, but operators know node ids.
         int node = peer == 0 ? 0 : MemberId.node(new NodeId(peer)).value();
-        recorder.record(kind, groupId, event.term(), node, detail);
+        recorder.record(kind, groupId, event.term(), node, detail, facts);
     }
 
     @Override
@@ -159,7 +241,13 @@ public final class EventObserver implements ReplicaObserver {
 
     @Override
     public void onDiskStalled(boolean stalled) {
-        recorder.record(stalled ? EventKind.DISK_STALLED : EventKind.DISK_ANSWERS, 0, "");
+        if (stalled) {
+            stalledNanos = clock.nanoTime();
+            recorder.record(EventKind.DISK_STALLED, 0, "");
+        } else {
+            EventFacts facts = EventFacts.NONE.lasting(clock.nanoTime() - stalledNanos);
+            recorder.record(EventKind.DISK_ANSWERS, NodeEvent.NO_GROUP, 0, 0, "", facts);
+        }
     }
 
     @Override
@@ -175,10 +263,7 @@ public final class EventObserver implements ReplicaObserver {
 
     @Override
     public void onQuarantined(long groupId, NodeId member, Damage damage) {
-        Long lost = led.remove(groupId);
-        if (lost != null) {
-            recorder.record(EventKind.LEADERSHIP_LOST, groupId, lost, 0, "the log is damaged");
-        }
+        endLead(groupId, "LOG_DAMAGED", "the log is damaged");
         recorder.record(
                 EventKind.REPLICA_QUARANTINED,
                 groupId,
@@ -196,7 +281,10 @@ public final class EventObserver implements ReplicaObserver {
                 0,
                 lost.firstOffset() == lost.nextOffset()
                         ? "the log ends before offset " + lost.nextOffset()
-                        : "offsets " + lost.firstOffset() + " to " + (lost.nextOffset() - 1));
+                        : "offsets " + lost.firstOffset() + " to " + (lost.nextOffset() - 1),
+                EventFacts.NONE
+                        .at(OptionalLong.of(lost.firstOffset()))
+                        .counting(lost.nextOffset() - lost.firstOffset()));
     }
 
     @Override
@@ -218,22 +306,23 @@ public final class EventObserver implements ReplicaObserver {
     public void onScrubbed(int logs, long sizeBytes, long nanos) {
         recorder.record(
                 EventKind.SCRUBBED,
+                NodeEvent.NO_GROUP,
                 0,
-                "read " + sizeBytes + " bytes of " + logs + " logs again in " + nanos / 1_000_000_000 + " s");
+                0,
+                "read " + sizeBytes + " bytes of " + logs + " logs again in " + nanos / 1_000_000_000 + " s",
+                EventFacts.NONE.lasting(nanos));
     }
 
     @Override
     public void onFailed(long groupId, Throwable cause) {
-        Long lost = led.remove(groupId);
-        if (lost != null) {
-            recorder.record(EventKind.LEADERSHIP_LOST, groupId, lost, 0, "the replica has failed");
-        }
+        endLead(groupId, "REPLICA_FAILED", "the replica has failed");
         recorder.record(EventKind.REPLICA_FAILED, groupId, 0, 0, String.valueOf(cause.getMessage()));
     }
 
     /** Called once for each partition of a deleted topic. */
     public void onDeleted(long groupId, String partition) {
         led.remove(groupId);
+        vacant.remove(groupId);
         preVotes.remove(groupId);
         refusedPreVotes.remove(groupId);
         recorder.record(EventKind.TOPIC_DELETED, groupId, 0, 0, partition);

@@ -3,6 +3,7 @@ package io.quorate.node.cluster.events;
 
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
+import io.quorate.node.api.EventFacts;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.EventQuery;
 import io.quorate.node.api.NodeEvent;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -110,21 +112,31 @@ public final class FlightRecorder {
     }
 
     public void record(EventKind kind, long groupId, long generation, int peer, String detail) {
+        record(kind, groupId, generation, peer, detail, EventFacts.NONE);
+    }
+
+    public void record(EventKind kind, long groupId, long generation, int peer, String detail, EventFacts facts) {
         long now = loop.clock().nanoTime();
         if (!rate.admits(now)) {
             return;
         }
         long dropped = rate.takeDropped();
         if (dropped > 0) {
-            add(EventKind.EVENTS_DROPPED, NodeEvent.NO_GROUP, 0, 0, dropped + " events came too fast and were dropped");
+            add(
+                    EventKind.EVENTS_DROPPED,
+                    NodeEvent.NO_GROUP,
+                    0,
+                    0,
+                    dropped + " events came too fast and were dropped",
+                    EventFacts.NONE.counting(dropped));
         }
-        add(kind, groupId, generation, peer, detail);
+        add(kind, groupId, generation, peer, detail, facts);
         write();
     }
 
-    private void add(EventKind kind, long groupId, long generation, int peer, String detail) {
+    private void add(EventKind kind, long groupId, long generation, int peer, String detail, EventFacts facts) {
         lastSequence++;
-        NodeEvent event = new NodeEvent(lastSequence, time.millis(), kind, groupId, generation, peer, detail);
+        NodeEvent event = new NodeEvent(lastSequence, time.millis(), kind, groupId, generation, peer, detail, facts);
         recent.add(event);
         if (recent.size() > MEMORY_EVENTS) {
             recent.poll();
@@ -166,6 +178,11 @@ public final class FlightRecorder {
         }
     }
 
+    /** The time that an event would get now. */
+    public long nowMillis() {
+        return time.millis();
+    }
+
     /** Sequence of the newest event; 0 if there is none. */
     public long lastSequence() {
         return lastSequence;
@@ -173,7 +190,12 @@ public final class FlightRecorder {
 
     /** @param groups selects events by group id; events of the whole node always pass it */
     public void query(EventQuery query, LongPredicate groups, Consumer<Result<List<NodeEvent>>> answer) {
-        Filter filter = new Filter(query, groups);
+        select(query, event -> event.concernsNode() || groups.test(event.groupId()), answer);
+    }
+
+    /** @param wanted may run on another thread */
+    public void select(EventQuery query, Predicate<NodeEvent> wanted, Consumer<Result<List<NodeEvent>>> answer) {
+        Filter filter = new Filter(query, wanted);
         List<NodeEvent> inMemory = new ArrayList<>();
         for (NodeEvent event : recent) {
             if (filter.accepts(event)) {
@@ -196,13 +218,13 @@ public final class FlightRecorder {
         } else {
             diskQueries++;
             long memoryBegins = recent.peek().sequence();
-            int wanted = query.limit() - inMemory.size();
+            int missing = query.limit() - inMemory.size();
             loop.offload(
                     reader,
                     () -> newest(
                             disk,
                             dataDirectory,
-                            wanted,
+                            missing,
                             event -> event.sequence() < memoryBegins && filter.accepts(event)),
                     older -> {
                         diskQueries--;
@@ -217,11 +239,11 @@ public final class FlightRecorder {
         }
     }
 
-    private record Filter(EventQuery query, LongPredicate groups) {
+    private record Filter(EventQuery query, Predicate<NodeEvent> wanted) {
         boolean accepts(NodeEvent event) {
             return event.sequence() > query.afterSequence()
                     && event.timeMillis() >= query.sinceMillis()
-                    && (event.concernsNode() || groups.test(event.groupId()));
+                    && wanted.test(event);
         }
     }
 

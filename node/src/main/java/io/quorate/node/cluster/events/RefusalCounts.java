@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.events;
 
+import io.quorate.node.api.EventFacts;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -80,7 +81,12 @@ public final class RefusalCounts {
 
     private void record(Key key, long refusals, String message) {
         recorder.record(
-                EventKind.REQUESTS_REFUSED, key.groupId(), 0, 0, refusals + " × " + key.reason() + ": " + message);
+                EventKind.REQUESTS_REFUSED,
+                key.groupId(),
+                0,
+                0,
+                refusals + " × " + key.reason() + ": " + message,
+                EventFacts.because(key.reason().name()).counting(refusals));
     }
 
     /** Records the pending counts and stops counting. */

@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.metadata;
 
 import io.quorate.node.cluster.metadata.TopicState.PartitionState;
+import io.quorate.node.cluster.zone.Zones;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -18,11 +19,17 @@ import java.util.stream.Stream;
 
 /**
  * Plans moves of replicas. It works on a copy of the placements and applies each planned move to that copy. The same
- * registry always gives the same moves.
+ * registry always gives the same moves. Every move keeps the rule of the {@link Zones}, which counts more than an even load.
  */
 final class Balance {
     /** @param to the new nodes; the first is the preferred leader */
     record Move(PartitionState partition, List<NodeId> to) {}
+
+    private final Zones zones;
+    /** By group id, for the partitions whose topic prefers a zone for its leaders. */
+    private final Map<Long, String> leaderZones;
+    /** By number of replicas: how many of them one zone may have. */
+    private final Map<Integer, Integer> limits = new TreeMap<>();
 
     private final NavigableMap<NodeId, Integer> replicas = new TreeMap<>();
     /** How often each node is the preferred leader. */
@@ -45,8 +52,16 @@ final class Balance {
     /**
      * @param nodes the nodes that may hold replicas
      * @param partitions all partitions of the cluster
+     * @param zones also has the nodes that are leaving
+     * @param leaderZones by group id: the zone that the partition's topic prefers for its leaders, if there is one
      */
-    Balance(Collection<NodeId> nodes, Collection<PartitionState> partitions) {
+    Balance(
+            Collection<NodeId> nodes,
+            Collection<PartitionState> partitions,
+            Zones zones,
+            Map<Long, String> leaderZones) {
+        this.zones = zones;
+        this.leaderZones = leaderZones;
         for (NodeId node : nodes) {
             replicas.put(node, 0);
             preferredLeaders.put(node, 0);
@@ -66,8 +81,9 @@ final class Balance {
     }
 
     private Move make(long groupId, List<NodeId> to) {
-        count(places.put(groupId, List.copyOf(to)), -1);
-        count(to, 1);
+        List<NodeId> ordered = zones.ledFrom(leaderZoneOf(groupId), to);
+        count(places.put(groupId, ordered), -1);
+        count(ordered, 1);
         return plannedMove(groupId);
     }
 
@@ -80,21 +96,34 @@ final class Balance {
         return Objects.requireNonNull(places.get(groupId));
     }
 
+    private String leaderZoneOf(long groupId) {
+        return leaderZones.getOrDefault(groupId, "");
+    }
+
+    private int limitFor(int copies) {
+        return limits.computeIfAbsent(copies, any -> zones.limit(replicas.keySet(), copies));
+    }
+
     /**
      * Plans to move a replica away from a node that leaves.
      *
-     * @param successor the node to choose, unless it already has a replica of the partition
+     * @param successor the node to choose, unless it already has a replica of the partition or the zones need another
      * @return empty if all eligible nodes already have a replica
      */
     Optional<Move> replace(PartitionState partition, NodeId gone, Optional<NodeId> successor) {
         List<NodeId> now = nodesOf(partition.groupId());
-        return successor
-                .filter(node -> replicas.containsKey(node) && !now.contains(node))
-                .or(() -> replicas.keySet().stream()
-                        .filter(node -> !now.contains(node) && !node.equals(gone))
-                        .min(Comparator.comparing((NodeId node) -> replicas.getOrDefault(node, 0))
-                                .thenComparing(preferredLeaders::get)
-                                .thenComparing(node -> node)))
+        List<NodeId> rest = now.stream().filter(node -> !node.equals(gone)).toList();
+        int limit = limitFor(now.size());
+        String leaderZone = leaderZoneOf(partition.groupId());
+        boolean hasLeader = zones.anyIn(rest, leaderZone);
+        return replicas.keySet().stream()
+                .filter(node -> !now.contains(node) && !node.equals(gone))
+                .min(Comparator.comparing((NodeId node) -> Math.max(limit, zones.countBeside(node, rest) + 1))
+                        .thenComparing(node -> !hasLeader && !zones.isIn(node, leaderZone))
+                        .thenComparing(node -> !successor.equals(Optional.of(node)))
+                        .thenComparing(node -> replicas.getOrDefault(node, 0))
+                        .thenComparing(preferredLeaders::get)
+                        .thenComparing(node -> node))
                 .map(node -> make(partition.groupId(), replaced(now, gone, node)));
     }
 
@@ -104,13 +133,17 @@ final class Balance {
      * @param copies from 1 to the number of nodes that are up
      */
     Move resize(PartitionState partition, int copies, Predicate<NodeId> isUp) {
-        Stream<NodeId> kept = partition.replicas().stream().filter(replicas::containsKey);
-        List<NodeId> nodes = Stream.concat(kept, byCount(replicas, false).stream())
+        return choose(partition.groupId(), partition.replicas(), copies, isUp);
+    }
+
+    /** @param wanted come before all other nodes, in this order */
+    private Move choose(long groupId, List<NodeId> wanted, int copies, Predicate<NodeId> isUp) {
+        List<NodeId> candidates = Stream.concat(wanted.stream(), byCount(replicas, false).stream())
+                .filter(replicas::containsKey)
                 .distinct()
                 .filter(isUp)
-                .limit(copies)
                 .toList();
-        return make(partition.groupId(), nodes);
+        return make(groupId, zones.choose(candidates, copies, leaderZoneOf(groupId)));
     }
 
     private static List<NodeId> replaced(List<NodeId> nodes, NodeId gone, NodeId by) {
@@ -119,9 +152,13 @@ final class Balance {
         return result;
     }
 
-    /** Plans a small number of moves that even out replicas and preferred leaders, to within one per node. */
+    /**
+     * Plans a small number of moves that spread each partition over the zones. They also even out replicas and preferred
+     * leaders, to within one per node if the zones allow it.
+     */
     List<Move> plan() {
         NavigableMap<Long, List<NodeId>> before = new TreeMap<>(places);
+        before.forEach(this::spread);
         boolean hasMoved = true;
         while (hasMoved) {
             searchedTo.clear();
@@ -138,6 +175,29 @@ final class Balance {
             }
         });
         return moves;
+    }
+
+    private void spread(long groupId, List<NodeId> now) {
+        String leaderZone = leaderZoneOf(groupId);
+        boolean isMisplaced = zones.mostInOne(now) > limitFor(now.size())
+                || !zones.isIn(now.get(0), leaderZone) && zones.anyIn(replicas.keySet(), leaderZone);
+        // An internal topic has more replicas than there are nodes until a removal has resized it.
+        if (isMisplaced && now.size() <= replicas.size()) {
+            // The preferred leader stays if it can, and the fullest node gives up its replica.
+            List<NodeId> wanted = new ArrayList<>(now);
+            wanted.subList(1, wanted.size()).sort(Comparator.comparing(node -> replicas.getOrDefault(node, 0)));
+            choose(groupId, wanted, now.size(), node -> true);
+        }
+    }
+
+    private boolean keepsZones(Search search, long groupId, List<NodeId> now) {
+        String leaderZone = leaderZoneOf(groupId);
+        if (search.leaderOnly()) {
+            return !zones.isIn(search.from(), leaderZone) || zones.isIn(search.to(), leaderZone);
+        }
+        List<NodeId> next = replaced(now, search.from(), search.to());
+        return zones.countBeside(search.to(), next) <= limitFor(now.size())
+                && (!zones.isIn(search.from(), leaderZone) || zones.anyIn(next, leaderZone));
     }
 
     private boolean evenReplicas() {
@@ -179,7 +239,7 @@ final class Balance {
     private Optional<Long> next(Search search) {
         for (var place :
                 places.tailMap(searchedTo.getOrDefault(search, -1L), false).entrySet()) {
-            if (search.matches(place.getValue())) {
+            if (search.matches(place.getValue()) && keepsZones(search, place.getKey(), place.getValue())) {
                 searchedTo.put(search, place.getKey());
                 return Optional.of(place.getKey());
             }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.raft.log.NodeId;
@@ -23,7 +24,9 @@ public sealed interface Change {
         CREATE_TOPIC,
         DELETE_TOPIC,
         ALTER_TOPIC,
-        ALTER_SETTINGS
+        ALTER_SETTINGS,
+        DRAIN_NODE,
+        RESTART_STEP
     }
 
     Kind kind();
@@ -42,17 +45,19 @@ public sealed interface Change {
     }
 
     /**
-     * Records the addresses of a member.
+     * Records the addresses and the zone of a member.
      *
      * @param incarnation the node's disk id
      * @param peerAddress where peers reach the node; empty means the configured address
      * @param kafkaAddress where Kafka's clients reach the node; empty if it has no such port
+     * @param zone empty if the node has none
      */
-    record RegisterNode(NodeId node, String clientAddress, long incarnation, String peerAddress, String kafkaAddress)
+    record RegisterNode(
+            NodeId node, String clientAddress, long incarnation, String peerAddress, String kafkaAddress, String zone)
             implements Change {
-        /** Creates the change for a node without a Kafka port. */
+        /** Creates the change for a node without a Kafka port or a zone. */
         public RegisterNode(NodeId node, String clientAddress, long incarnation, String peerAddress) {
-            this(node, clientAddress, incarnation, peerAddress, "");
+            this(node, clientAddress, incarnation, peerAddress, "", "");
         }
 
         @Override
@@ -122,6 +127,22 @@ public sealed interface Change {
         @Override
         public Kind kind() {
             return Kind.ALTER_SETTINGS;
+        }
+    }
+
+    /** @param nowMillis the leader's time, by which all replicas judge the lease of a restart */
+    record DrainNode(ClusterChange.DrainNode drain, long nowMillis) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.DRAIN_NODE;
+        }
+    }
+
+    /** @param nowMillis as in {@link DrainNode} */
+    record RestartStep(ClusterChange.RestartStep step, long nowMillis) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.RESTART_STEP;
         }
     }
 

@@ -4,8 +4,12 @@ package io.quorate.node.cluster.metadata;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.SettingType;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.metadata.NodeRecord.State;
 import io.quorate.node.cluster.metadata.TopicState.PartitionState;
+import io.quorate.node.cluster.zone.Zones;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.replica.Replica;
@@ -13,6 +17,7 @@ import io.quorate.raft.Membership;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -103,7 +108,7 @@ final class ClusterReconciler {
 
     // ---- nodes
 
-    /** Records the addresses from the statuses of the nodes, if they have changed. */
+    /** Records the addresses and zones from the statuses of the nodes, if they have changed. */
     private void register() {
         for (NodeId node : nodesOfMembers()) {
             Optional<Change.RegisterNode> reported = peers.toldOfItself(node).map(this::storable);
@@ -112,16 +117,17 @@ final class ClusterReconciler {
                     && (known == null
                             || known.incarnation() == reported.get().incarnation()
                                     && known.isMember()
-                                    && !known.equals(known.withAddressesOf(reported.get())));
+                                    && !known.equals(known.withReportOf(reported.get())));
             if (news) {
                 propose(reported.get());
             }
         }
     }
 
-    /** An older release would drop the Kafka address, and its registry would differ from the others. */
+    /** An older release would drop the Kafka address and the zone, and its registry would differ from the others. */
     private Change.RegisterNode storable(Change.RegisterNode told) {
         return registry.features().isOn(Feature.KAFKA_ADDRESSES)
+                        && registry.features().isOn(Feature.ZONES)
                 ? told
                 : new Change.RegisterNode(told.node(), told.clientAddress(), told.incarnation(), told.peerAddress());
     }
@@ -239,7 +245,8 @@ final class ClusterReconciler {
 
     private void resize(TopicState topic, int copies) {
         // An internal topic gets 0 if an older release has let all nodes leave.
-        if (copies == 0 || holders().stream().filter(peers::takesPart).count() < copies) {
+        List<NodeId> up = holders().stream().filter(peers::takesPart).toList();
+        if (copies == 0 || up.size() < copies || up.size() < holders().size() && waitsForZone(up, copies)) {
             return;
         }
         Balance balance = null;
@@ -251,6 +258,12 @@ final class ClusterReconciler {
                 begin(balance.resize(partition, copies, peers::takesPart));
             }
         }
+    }
+
+    /** Replicas that are placed while a zone is down would stay crowded into the others after it has returned. */
+    private boolean waitsForZone(List<NodeId> up, int copies) {
+        Zones zones = zones();
+        return zones.canSurvive(holders(), copies) && !zones.canSurvive(up, copies);
     }
 
     private boolean isBegun(PartitionState partition) {
@@ -317,7 +330,44 @@ final class ClusterReconciler {
     }
 
     Balance balance() {
-        return new Balance(holders(), registry.allPartitions());
+        SortedMap<Long, String> leaderZones = new TreeMap<>();
+        for (TopicState topic : registry.topics().values()) {
+            String zone = topic.settings().get(TopicSetting.LEADER_ZONE);
+            if (!zone.isEmpty()) {
+                topic.partitions().forEach(partition -> leaderZones.put(partition.groupId(), zone));
+            }
+        }
+        return new Balance(holders(), registry.allPartitions(), zones(), leaderZones);
+    }
+
+    /** Chooses the nodes for further partitions of a topic with these settings. */
+    List<List<NodeId>> place(int count, int replicationFactor, TopicSettings settings) {
+        List<List<NodeId>> existing = new ArrayList<>(registry.partitions());
+        registry.allPartitions().forEach(partition -> existing.add(partition.replicas()));
+        return new Placement(holders(), zones(), existing)
+                .place(count, replicationFactor, settings.get(TopicSetting.LEADER_ZONE));
+    }
+
+    /** Refuses a zone for leaders in which no node may hold replicas. */
+    Optional<Refusal> whyNoSuchZone(TopicSettings.Change settings) {
+        return settings.get(TopicSetting.LEADER_ZONE)
+                .filter(zone -> !zone.isEmpty() && !zones().anyIn(holders(), zone))
+                .map(zone -> {
+                    List<String> known = zones().namesOf(holders());
+                    return SettingType.refusal(
+                            TopicSetting.LEADER_ZONE.name(),
+                            zone,
+                            "is the zone of no node; "
+                                    + (known.isEmpty()
+                                            ? "set node.zone on the nodes first"
+                                            : "the cluster has " + String.join(", ", known)));
+                });
+    }
+
+    private Zones zones() {
+        SortedMap<NodeId, String> byNode = new TreeMap<>();
+        nodesOfMembers().forEach(node -> byNode.put(node, peers.zoneOf(node, registry)));
+        return new Zones(byNode);
     }
 
     /** Nodes that may hold replicas. */

@@ -3,6 +3,7 @@ package io.quorate.node.cluster.metadata;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.text.ShellWords;
 import io.quorate.raft.log.NodeId;
 import java.util.Collection;
 import java.util.Optional;
@@ -47,8 +48,9 @@ final class EnoughNodes {
                         + " replicas of each partition")
                 .orElse("it is the last one");
         String fewer = tooWide.filter(topic -> rest > 0)
-                .map(topic -> ", or keep fewer replicas: `quorate topic alter " + topic.name() + " --replicas "
-                        + MetadataLimits.largestReplicationFactor(rest) + "`")
+                .map(topic -> ", or keep fewer replicas: `quorate topic alter "
+                        + ShellWords.name(topic.name(), "--replicas " + MetadataLimits.largestReplicationFactor(rest))
+                        + "`")
                 .orElse("");
         return Optional.of(refusal(
                 "without node " + node.value() + " there are " + rest + " nodes, but " + why + "; add a node first"

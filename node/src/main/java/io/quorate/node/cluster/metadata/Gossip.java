@@ -39,6 +39,7 @@ public final class Gossip {
      * @param clientAddress where clients reach the node, host:port
      * @param peerAddress where peers reach the node, host:port
      * @param kafkaAddress where Kafka's clients reach the node, host:port; empty if it has no such port
+     * @param zone empty if the node has none
      * @param incarnation the node's disk id
      * @param admission the node's admission number; empty if it is not admitted
      * @param lineage the stamps and origin of its data directory
@@ -47,6 +48,7 @@ public final class Gossip {
             String clientAddress,
             String peerAddress,
             String kafkaAddress,
+            String zone,
             long incarnation,
             OptionalInt admission,
             PeerMessage.Lineage lineage) {
@@ -65,7 +67,8 @@ public final class Gossip {
                     Feature.HIGHEST_LEVEL,
                     Optional.empty(),
                     lineage,
-                    kafkaAddress);
+                    kafkaAddress,
+                    zone);
         }
     }
 
@@ -219,6 +222,7 @@ public final class Gossip {
                 Feature.HIGHEST_LEVEL,
                 Optional.of(clock.get()),
                 myself.lineage(),
-                myself.kafkaAddress());
+                myself.kafkaAddress(),
+                myself.zone());
     }
 }

@@ -23,6 +23,18 @@ public final class Leaders {
 
     private final Map<Long, Leadership> byGroup = new LinkedHashMap<>();
 
+    private long changes;
+
+    /** Rises with each change of a leader or a generation. */
+    public long changes() {
+        return changes;
+    }
+
+    private Leadership changed(Optional<NodeId> leader, long generation) {
+        changes++;
+        return new Leadership(leader, generation);
+    }
+
     public Leadership of(long groupId) {
         return byGroup.getOrDefault(groupId, Leadership.UNKNOWN);
     }
@@ -40,7 +52,7 @@ public final class Leaders {
         }
         if (generation > known.generation()
                 || generation == known.generation() && leader.isPresent() && !leader.equals(known.leader())) {
-            byGroup.put(groupId, new Leadership(leader, generation));
+            byGroup.put(groupId, changed(leader, generation));
         }
     }
 
@@ -48,7 +60,7 @@ public final class Leaders {
     public void leadsNothingBut(NodeId node, SortedMap<Long, Long> generationsByGroup) {
         byGroup.replaceAll((groupId, known) ->
                 known.leader().filter(node::equals).isPresent() && !generationsByGroup.containsKey(groupId)
-                        ? new Leadership(Optional.empty(), known.generation())
+                        ? changed(Optional.empty(), known.generation())
                         : known);
     }
 
@@ -56,19 +68,20 @@ public final class Leaders {
     public void resigned(long groupId, NodeId node) {
         Leadership known = of(groupId);
         if (known.leader().filter(node::equals).isPresent()) {
-            byGroup.put(groupId, new Leadership(Optional.empty(), known.generation()));
+            byGroup.put(groupId, changed(Optional.empty(), known.generation()));
         }
     }
 
     /** Forgets the group's generation, which only {@code node} may have known. Keeps it if another node leads in it. */
     public void withdrawn(long groupId, NodeId node) {
         if (of(groupId).leader().filter(leader -> !leader.equals(node)).isEmpty()) {
-            byGroup.remove(groupId);
+            forget(groupId);
         }
     }
 
     /** Forgets a deleted group. */
     public void forget(long groupId) {
+        changes++;
         byGroup.remove(groupId);
     }
 }

@@ -11,12 +11,15 @@ import io.quorate.internal.v1.AnsweredRequest;
 import io.quorate.internal.v1.ChangeNodeStateCommand;
 import io.quorate.internal.v1.CreateTopicCommand;
 import io.quorate.internal.v1.DeleteTopicCommand;
+import io.quorate.internal.v1.DrainNodeCommand;
 import io.quorate.internal.v1.MetadataCommand;
 import io.quorate.internal.v1.MovePartitionCommand;
 import io.quorate.internal.v1.RaiseFeatureLevelCommand;
+import io.quorate.internal.v1.RestartStepCommand;
 import io.quorate.internal.v1.SettlePartitionCommand;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
+import io.quorate.node.cluster.maintenance.MaintenanceCodec;
 import io.quorate.node.cluster.security.AccessCodec;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.raft.log.NodeId;
@@ -54,7 +57,8 @@ public final class MetadataCodec {
                         .setClientAddress(node.clientAddress())
                         .setIncarnation(node.incarnation())
                         .setPeerAddress(node.peerAddress())
-                        .setKafkaAddress(node.kafkaAddress()));
+                        .setKafkaAddress(node.kafkaAddress())
+                        .setZone(node.zone()));
             }
             case ADD_NODE -> {
                 Change.AddNode add = (Change.AddNode) change;
@@ -94,6 +98,18 @@ public final class MetadataCodec {
             case ALTER_SETTINGS ->
                 command.setAlterSettings(AlterSettingsCommand.newBuilder()
                         .addAllSettings(SettingsCodec.encode(((Change.AlterSettings) change).values())));
+            case DRAIN_NODE -> {
+                Change.DrainNode drain = (Change.DrainNode) change;
+                yield command.setDrainNode(DrainNodeCommand.newBuilder()
+                        .setDrain(MaintenanceCodec.encode(drain.drain()))
+                        .setNowMs(drain.nowMillis()));
+            }
+            case RESTART_STEP -> {
+                Change.RestartStep step = (Change.RestartStep) change;
+                yield command.setRestartStep(RestartStepCommand.newBuilder()
+                        .setStep(MaintenanceCodec.encode(step.step()))
+                        .setNowMs(step.nowMillis()));
+            }
             case CREATE_TOPIC -> command.setCreateTopic(creation((Change.CreateTopic) change));
             case ALTER_TOPIC -> command.setAlterTopic(alteration((Change.AlterTopic) change));
             case DELETE_TOPIC -> {
@@ -157,7 +173,8 @@ public final class MetadataCodec {
                         command.getRegisterNode().getClientAddress(),
                         command.getRegisterNode().getIncarnation(),
                         command.getRegisterNode().getPeerAddress(),
-                        command.getRegisterNode().getKafkaAddress());
+                        command.getRegisterNode().getKafkaAddress(),
+                        command.getRegisterNode().getZone());
             case ADD_NODE ->
                 new Change.AddNode(
                         new NodeId(command.getAddNode().getNodeId()),
@@ -186,6 +203,14 @@ public final class MetadataCodec {
             case ALTER_SETTINGS ->
                 new Change.AlterSettings(
                         SettingsCodec.decode(command.getAlterSettings().getSettingsList()));
+            case DRAIN_NODE ->
+                new Change.DrainNode(
+                        MaintenanceCodec.decode(command.getDrainNode().getDrain()),
+                        command.getDrainNode().getNowMs());
+            case RESTART_STEP ->
+                new Change.RestartStep(
+                        MaintenanceCodec.decode(command.getRestartStep().getStep()),
+                        command.getRestartStep().getNowMs());
             case ACCESS -> new Change.Access(AccessCodec.decode(command.getAccess()));
             case CREATE_TOPIC ->
                 new Change.CreateTopic(

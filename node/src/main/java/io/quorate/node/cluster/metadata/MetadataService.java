@@ -118,7 +118,7 @@ public final class MetadataService implements ReplicaListener {
         this.replica = newReplica.apply(machine, this);
         this.reconciler = new ClusterReconciler(machine, replica, peers, asking, this::propose);
         this.features = new FeatureGate(machine, peers);
-        this.operators = new OperatorChanges(machine, reconciler, features, asking, this::propose);
+        this.operators = new OperatorChanges(machine, reconciler, features, asking, time::millis, this::propose);
         this.catchUp = new CatchUp(replica, loop);
         this.accessConditions = new AccessConditions(machine, replica, peers);
     }
@@ -244,7 +244,7 @@ public final class MetadataService implements ReplicaListener {
                 // These come last, because the registry of a node that does not lead may be behind.
                 .or(() -> features.whyTooLong(topic))
                 .or(() -> EnoughNodes.forRequest(asked, nodes))
-                .or(() -> whyNoPlace(count, settings));
+                .or(() -> whyNoPlace(topic, count, settings));
         return refusal.isPresent()
                 ? new Result.Refused<>(refusal.get())
                 : new Result.Ok<>(MetadataLimits.replicasFor(asked));
@@ -255,20 +255,22 @@ public final class MetadataService implements ReplicaListener {
             InternalTopic topic, int partitions, TopicSettings settings, Consumer<Outcome> answer) {
         int copies = MetadataLimits.groupsReplicationFactor(reconciler.holders().size());
         whyNotLeading()
-                .or(() -> whyNoPlace(partitions, settings))
+                .or(() -> whyNoPlace(topic.topic(), partitions, settings))
                 .ifPresentOrElse(
                         why -> answer.accept(new Outcome.Refused(why)),
                         () -> create(topic.topic(), partitions, copies, settings, answer));
     }
 
-    private Optional<Refusal> whyNoPlace(int partitions, TopicSettings settings) {
+    private Optional<Refusal> whyNoPlace(String topic, int partitions, TopicSettings settings) {
         return features.whyNotKnown(settings.asChange())
-                .or(() -> machine.tooManyPartitions(0, partitions))
+                .or(() -> reconciler.whyNoSuchZone(settings.asChange()))
+                .or(() -> machine.tooManyToCreate(topic, partitions))
                 .or(this::whyNoRoom);
     }
 
     private void create(String topic, int partitions, int copies, TopicSettings settings, Consumer<Outcome> answer) {
-        propose(new Change.CreateTopic(topic, copies, settings, place(Math.max(1, partitions), copies)), answer);
+        List<List<NodeId>> placed = reconciler.place(Math.max(1, partitions), copies, settings);
+        propose(new Change.CreateTopic(topic, copies, settings, placed), answer);
     }
 
     /**
@@ -317,9 +319,10 @@ public final class MetadataService implements ReplicaListener {
         }
         int before = existing.get().partitions().size();
         int replicas = replicationFactor == 0 ? 0 : MetadataLimits.replicasFor(replicationFactor);
-        List<List<NodeId>> added = place(
+        List<List<NodeId>> added = reconciler.place(
                 partitions == 0 ? 0 : partitions - before,
-                replicas != 0 ? replicas : existing.get().replicationFactor());
+                replicas != 0 ? replicas : existing.get().replicationFactor(),
+                settings.applyTo(existing.get().settings()));
         propose(new Change.AlterTopic(topic, groupId, settings, before, added, replicas), answer);
     }
 
@@ -338,6 +341,7 @@ public final class MetadataService implements ReplicaListener {
         return wrongCount
                 .or(() -> checkMaxBatchBytes(settings))
                 .or(() -> features.whyNotKnown(settings))
+                .or(() -> reconciler.whyNoSuchZone(settings))
                 .or(() -> replicationFactor == 0
                         ? Optional.empty()
                         : features.whyNotOn(Feature.REPLICA_COUNT, "changes of the number of replicas"))
@@ -447,12 +451,6 @@ public final class MetadataService implements ReplicaListener {
         } else {
             answer.accept(new Outcome.Refused(elsewhere()));
         }
-    }
-
-    private List<List<NodeId>> place(int count, int replicationFactor) {
-        List<List<NodeId>> existing = new ArrayList<>(machine.partitions());
-        machine.allPartitions().forEach(partition -> existing.add(partition.replicas()));
-        return new Placement(reconciler.holders(), existing).place(count, replicationFactor);
     }
 
     // ---- checks

@@ -5,6 +5,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.maintenance.Maintenance;
 import io.quorate.node.cluster.metadata.NodeRecord.State;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessState;
@@ -58,6 +59,7 @@ public final class MetadataStateMachine implements StateMachine {
     /** Replaced as a whole, so a snapshot needs no copy. */
     private Map<String, String> settings = Map.of();
 
+    private Maintenance maintenance = Maintenance.NONE;
     private long nextGroupId = 1;
     private int partitions;
 
@@ -83,6 +85,10 @@ public final class MetadataStateMachine implements StateMachine {
     /** Returns the settings of the cluster that were set, by name. */
     public Map<String, String> settings() {
         return Collections.unmodifiableMap(settings);
+    }
+
+    public Maintenance maintenance() {
+        return maintenance;
     }
 
     /** Returns a live view of the features that are on. */
@@ -228,7 +234,8 @@ public final class MetadataStateMachine implements StateMachine {
         AccessState.Image image = access.image();
         Map<String, String> allAnswers = new LinkedHashMap<>(answers);
         Map<String, String> allSettings = settings;
-        return () -> RegistryCodec.encode(next, level, allNodes, allTopics, image, allAnswers, allSettings);
+        Maintenance drains = maintenance;
+        return () -> RegistryCodec.encode(next, level, allNodes, allTopics, image, allAnswers, allSettings, drains);
     }
 
     @Override
@@ -240,6 +247,7 @@ public final class MetadataStateMachine implements StateMachine {
         access = registry.access();
         answers = registry.answers();
         settings = registry.settings();
+        maintenance = registry.maintenance();
         topics.clear();
         onlyCopies.clear();
         before.forEach(index::remove);
@@ -273,6 +281,14 @@ public final class MetadataStateMachine implements StateMachine {
             case RAISE_FEATURE_LEVEL -> featureLevel.raise((Change.RaiseFeatureLevel) change);
             case ACCESS -> changeAccess(((Change.Access) change).change());
             case ALTER_SETTINGS -> alterSettings((Change.AlterSettings) change);
+            case DRAIN_NODE -> {
+                Change.DrainNode drain = (Change.DrainNode) change;
+                yield maintain(maintenance.after(drain.drain(), drain.nowMillis()));
+            }
+            case RESTART_STEP -> {
+                Change.RestartStep step = (Change.RestartStep) change;
+                yield maintain(maintenance.after(step.step(), step.nowMillis()));
+            }
             case CREATE_TOPIC -> create((Change.CreateTopic) change);
             case ALTER_TOPIC -> alter((Change.AlterTopic) change);
             case DELETE_TOPIC -> delete((Change.DeleteTopic) change);
@@ -302,13 +318,26 @@ public final class MetadataStateMachine implements StateMachine {
         return new Outcome.SettingsChanged();
     }
 
+    private Outcome maintain(Result<Maintenance> next) {
+        if (next instanceof Result.Refused<Maintenance> refused) {
+            return new Outcome.Refused(refused.refusal());
+        }
+        maintenance = ((Result.Ok<Maintenance>) next).value();
+        return new Outcome.MaintenanceChanged();
+    }
+
     private Outcome changeState(Change.ChangeNodeState change) {
         NodeRecord known = nodes.view().get(change.node());
         boolean leaves = known != null && known.state() == State.ACTIVE && change.state() == State.LEAVING;
         Optional<Refusal> tooFew = leaves && featureLevel.isOn(Feature.ENOUGH_NODES)
                 ? EnoughNodes.without(change.node(), nodes.count(State.ACTIVE) - 1, topics.values())
                 : Optional.empty();
-        return tooFew.isPresent() ? new Outcome.Refused(tooFew.get()) : nodes.change(change);
+        Outcome outcome = tooFew.isPresent() ? new Outcome.Refused(tooFew.get()) : nodes.change(change);
+        if (outcome instanceof Outcome.NodeChanged changed && changed.node().state() == State.REMOVED) {
+            // A new node may get this id.
+            maintenance = maintenance.withoutDrainOf(change.node().value());
+        }
+        return outcome;
     }
 
     /** The leader has counted the nodes. Only a removal can have made them fewer since. */
@@ -340,7 +369,8 @@ public final class MetadataStateMachine implements StateMachine {
                         topic.settings(),
                         topic.partitions().stream()
                                 .map(partition -> partition.readmit(admit.node()))
-                                .toList()));
+                                .toList(),
+                        topic.earlierPartitionCounts()));
             }
         }
         return outcome;
@@ -365,7 +395,12 @@ public final class MetadataStateMachine implements StateMachine {
         // The replication of the internal topic follows the size of the cluster.
         return put(
                 topic.isInternal()
-                        ? new TopicState(topic.name(), move.nodes().size(), topic.settings(), moved.partitions())
+                        ? new TopicState(
+                                topic.name(),
+                                move.nodes().size(),
+                                topic.settings(),
+                                moved.partitions(),
+                                topic.earlierPartitionCounts())
                         : moved);
     }
 
@@ -415,7 +450,11 @@ public final class MetadataStateMachine implements StateMachine {
         List<TopicState.PartitionState> all = new ArrayList<>(topic.partitions());
         all.addAll(withGroups(added));
         int copies = alter.replicationFactor() != 0 ? alter.replicationFactor() : topic.replicationFactor();
-        return put(new TopicState(topic.name(), copies, alter.settings().applyTo(topic.settings()), all));
+        List<Integer> counts = new ArrayList<>(topic.earlierPartitionCounts());
+        if (!added.isEmpty() && featureLevel.isOn(Feature.PARTITION_COUNTS)) {
+            counts.add(count);
+        }
+        return put(new TopicState(topic.name(), copies, alter.settings().applyTo(topic.settings()), all, counts));
     }
 
     private Outcome delete(Change.DeleteTopic delete) {
@@ -464,12 +503,27 @@ public final class MetadataStateMachine implements StateMachine {
                 .with("topic", topic);
     }
 
+    /**
+     * A topic that exists takes no further room in the cluster. A request for it may be a retry, whose client must learn
+     * that the topic exists.
+     */
+    Optional<Refusal> tooManyToCreate(String topic, int count) {
+        return topics.containsKey(topic) ? tooManyForTopic(count) : tooManyPartitions(0, count);
+    }
+
+    private static Optional<Refusal> tooManyForTopic(long count) {
+        return count > MetadataLimits.MAX_PARTITIONS_PER_TOPIC
+                ? Optional.of(tooMany(
+                        "a topic has 1 to " + MetadataLimits.MAX_PARTITIONS_PER_TOPIC + " partitions, not " + count))
+                : Optional.empty();
+    }
+
     /** Returns a refusal if {@code added} more partitions would exceed the limit of the topic or of the cluster. */
     Optional<Refusal> tooManyPartitions(int existing, int added) {
-        if ((long) existing + added > MetadataLimits.MAX_PARTITIONS_PER_TOPIC) {
-            return Optional.of(tooMany("a topic has 1 to " + MetadataLimits.MAX_PARTITIONS_PER_TOPIC
-                    + " partitions, not " + ((long) existing + added)));
-        }
+        return tooManyForTopic((long) existing + added).or(() -> tooManyForCluster(added));
+    }
+
+    private Optional<Refusal> tooManyForCluster(int added) {
         int most = MetadataLimits.maxPartitions(featureLevel);
         if ((long) partitions + added > most) {
             return Optional.of(tooMany("the cluster has " + partitions + " partitions and allows at most " + most

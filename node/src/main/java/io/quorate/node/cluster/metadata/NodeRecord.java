@@ -15,6 +15,7 @@ import io.quorate.raft.log.NodeId;
  * @param clientAddress where clients reach the node, host:port; empty if the node has not reported it
  * @param peerAddress where peers reach the node, host:port; empty if only the configuration has it
  * @param kafkaAddress where Kafka's clients reach the node, host:port; empty if it has no such port
+ * @param zone empty if the node has none
  * @param incarnation the node's disk id; 0 if the node has never connected
  * @param admission the admission number: 0 for a founder's first disk, and one more for each disk admitted later
  */
@@ -23,6 +24,7 @@ public record NodeRecord(
         String clientAddress,
         String peerAddress,
         String kafkaAddress,
+        String zone,
         long incarnation,
         int admission,
         State state) {
@@ -41,11 +43,18 @@ public record NodeRecord(
     }
 
     NodeRecord with(State other) {
-        return new NodeRecord(node, clientAddress, peerAddress, kafkaAddress, incarnation, admission, other);
+        return new NodeRecord(node, clientAddress, peerAddress, kafkaAddress, zone, incarnation, admission, other);
     }
 
-    NodeRecord withAddressesOf(Change.RegisterNode told) {
+    NodeRecord withReportOf(Change.RegisterNode told) {
         return new NodeRecord(
-                node, told.clientAddress(), told.peerAddress(), told.kafkaAddress(), incarnation, admission, state);
+                node,
+                told.clientAddress(),
+                told.peerAddress(),
+                told.kafkaAddress(),
+                told.zone(),
+                incarnation,
+                admission,
+                state);
     }
 }

@@ -39,7 +39,7 @@ final class NodeTable {
         return Optional.ofNullable(nodes.get(node));
     }
 
-    /** Records a member's addresses. Refuses if the registry has a different disk id for it. */
+    /** Records a member's addresses and zone. Refuses if the registry has a different disk id for it. */
     Outcome register(Change.RegisterNode told) {
         Optional<NodeRecord> known = find(told.node());
         if (known.isEmpty()) {
@@ -48,6 +48,7 @@ final class NodeTable {
                     told.clientAddress(),
                     told.peerAddress(),
                     told.kafkaAddress(),
+                    told.zone(),
                     told.incarnation(),
                     0,
                     State.ACTIVE));
@@ -59,7 +60,7 @@ final class NodeTable {
                             "node " + told.node().value() + " is registered with another disk, or not as a member")
                     .with("node", told.node().value()));
         }
-        return put(record.withAddressesOf(told));
+        return put(record.withReportOf(told));
     }
 
     Outcome add(Change.AddNode add) {
@@ -84,7 +85,7 @@ final class NodeTable {
                             + "; remove one first"));
         }
         int admission = known.map(NodeRecord::admission).orElse(0);
-        return put(new NodeRecord(add.node(), "", add.peerAddress(), "", 0, admission, State.ADDED));
+        return put(new NodeRecord(add.node(), "", add.peerAddress(), "", "", 0, admission, State.ADDED));
     }
 
     /** Makes this disk id the node's only valid one. */
@@ -110,6 +111,7 @@ final class NodeTable {
                 known.map(NodeRecord::clientAddress).orElse(""),
                 known.map(NodeRecord::peerAddress).orElse(""),
                 known.map(NodeRecord::kafkaAddress).orElse(""),
+                known.map(NodeRecord::zone).orElse(""),
                 admit.incarnation(),
                 admission,
                 state));

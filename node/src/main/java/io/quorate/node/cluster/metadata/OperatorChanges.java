@@ -11,6 +11,7 @@ import io.quorate.node.cluster.metadata.NodeRecord.State;
 import io.quorate.node.cluster.metadata.TopicState.PartitionState;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.text.ShellWords;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * Checks an operator's changes of nodes and placements, and proposes them. The {@link ClusterReconciler} does the work
@@ -47,6 +49,7 @@ final class OperatorChanges {
     private final ClusterReconciler reconciler;
     private final FeatureGate features;
     private final Function<NodeId, Optional<Long>> asking;
+    private final LongSupplier time;
     private final ClusterReconciler.Proposer proposer;
 
     /**
@@ -61,11 +64,13 @@ final class OperatorChanges {
             ClusterReconciler reconciler,
             FeatureGate features,
             Function<NodeId, Optional<Long>> asking,
+            LongSupplier time,
             ClusterReconciler.Proposer proposer) {
         this.registry = registry;
         this.reconciler = reconciler;
         this.features = features;
         this.asking = asking;
+        this.time = time;
         this.proposer = proposer;
     }
 
@@ -92,6 +97,12 @@ final class OperatorChanges {
                 yield () -> ClusterSettings.parse(alter.texts())
                         .ifOkOrElse(values -> alterSettings(values, alter.dryRun(), request), request::refuse);
             }
+            case DRAIN_NODE -> () -> drain((ClusterChange.DrainNode) change, request);
+            case RESTART_STEP ->
+                () -> maintain(
+                        new Change.RestartStep((ClusterChange.RestartStep) change, time.getAsLong()),
+                        "the step of the restart is stored",
+                        request);
             case ELECT_LEADER -> throw new IllegalArgumentException("only the partition's leader can serve " + change);
         };
     }
@@ -247,6 +258,26 @@ final class OperatorChanges {
                 }));
     }
 
+    private void drain(ClusterChange.DrainNode drain, Request request) {
+        Optional<NodeId> node = nodeId(drain.nodeId(), request);
+        if (node.isEmpty()) {
+            return;
+        }
+        if (!reconciler.nodesOfMembers().contains(node.get())) {
+            request.refuse(NodeTable.unknown(node.get()));
+            return;
+        }
+        maintain(
+                new Change.DrainNode(drain, time.getAsLong()),
+                "node " + drain.nodeId() + (drain.undo() ? " may lead again" : " hands over its leaderships"),
+                request);
+    }
+
+    private void maintain(Change change, String done, Request request) {
+        features.whyNotOn(Feature.MAINTENANCE, "drains and rolling restarts")
+                .ifPresentOrElse(request::refuse, () -> propose(change, done, request));
+    }
+
     private void move(ClusterChange.MovePartition move, Request request) {
         Consumer<TopicState> onTopic = topic -> topic.findPartition(move.partition())
                 .ifOkOrElse(partition -> move(move, topic, partition, request), request::refuse);
@@ -271,8 +302,8 @@ final class OperatorChanges {
                                     + move.nodeIds()
                                     + (topic.isInternal()
                                             ? ""
-                                            : "; `quorate topic alter " + topic.name()
-                                                    + " --replicas N` changes their number"))
+                                            : "; `quorate topic alter " + ShellWords.name(topic.name(), "--replicas N")
+                                                    + "` changes their number"))
                     .with("field", "node_ids"));
         } else if (!reconciler.holders().containsAll(nodes)) {
             List<NodeId> absent = new ArrayList<>(nodes);

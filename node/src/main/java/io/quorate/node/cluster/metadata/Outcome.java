@@ -13,6 +13,8 @@ public sealed interface Outcome {
 
     record SettingsChanged() implements Outcome {}
 
+    record MaintenanceChanged() implements Outcome {}
+
     /** @param level the feature level after the change */
     record FeaturesOn(int level) implements Outcome {}
 

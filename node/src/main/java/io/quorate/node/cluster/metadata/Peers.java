@@ -92,7 +92,12 @@ public final class Peers {
     /** Records the addresses and the disk id in a peer's status. Returns true if they have changed. */
     public boolean onStatus(NodeId node, PeerMessage.Status status) {
         return onStatus(new Change.RegisterNode(
-                node, status.clientAddress(), status.incarnation(), status.peerAddress(), status.kafkaAddress()));
+                node,
+                status.clientAddress(),
+                status.incarnation(),
+                status.peerAddress(),
+                status.kafkaAddress(),
+                status.zone()));
     }
 
     /** Records a node's addresses and disk id. Returns true if they have changed. */
@@ -125,6 +130,14 @@ public final class Peers {
     public Optional<Change.RegisterNode> toldOfItself(NodeId node) {
         Peer peer = peers.get(node);
         return peer == null ? Optional.empty() : peer.toldOfItself;
+    }
+
+    /** Returns a node's zone: the one in its status, or else the one in the registry. Empty if it has none. */
+    public String zoneOf(NodeId node, MetadataStateMachine registry) {
+        return toldOfItself(node)
+                .map(Change.RegisterNode::zone)
+                .or(() -> Optional.ofNullable(registry.nodes().get(node)).map(NodeRecord::zone))
+                .orElse("");
     }
 
     /** Whether the node was heard recently, even if it is not trusted. To rely on a node, use {@link #takesPart}. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.node.cluster.zone.Zones;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -9,11 +10,12 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Chooses the nodes for new partitions. It takes the nodes that hold the fewest replicas. Among them, the
- * node that is preferred leader least often comes first. Ties are broken by id, so the same registry always gives the
- * same placement.
+ * Chooses the nodes for new partitions. It takes the nodes that hold the fewest replicas, as far as the {@link Zones}
+ * allow. Among them, the node that is preferred leader least often comes first. Ties are broken by id, so the same
+ * registry always gives the same placement.
  */
 public final class Placement {
+    private final Zones zones;
     private final NavigableMap<NodeId, Integer> replicas = new TreeMap<>();
     /** How often each node is the preferred leader. */
     private final NavigableMap<NodeId, Integer> preferredLeaders = new TreeMap<>();
@@ -22,8 +24,8 @@ public final class Placement {
      * @param nodes the nodes that may hold replicas
      * @param existing the nodes of each existing partition, with the preferred leader first
      */
-    public Placement(Iterable<NodeId> nodes, Iterable<List<NodeId>> existing) {
-
+    public Placement(Iterable<NodeId> nodes, Zones zones, Iterable<List<NodeId>> existing) {
+        this.zones = zones;
         for (NodeId node : nodes) {
             replicas.put(node, 0);
             preferredLeaders.put(node, 0);
@@ -44,23 +46,24 @@ public final class Placement {
      * Places one more partition.
      *
      * @param replicationFactor from 1 to the number of nodes
+     * @param leaderZone the zone that the topic prefers for its leaders; empty if there is none
      */
-    public List<NodeId> place(int replicationFactor) {
+    private List<NodeId> placeOne(int replicationFactor, String leaderZone) {
         List<NodeId> byLoad = new ArrayList<>(replicas.keySet());
         byLoad.sort(Comparator.comparing((NodeId node) -> replicas.getOrDefault(node, 0))
                 .thenComparing(preferredLeaders::get));
-        List<NodeId> chosen = byLoad.subList(0, replicationFactor);
+        List<NodeId> chosen = new ArrayList<>(zones.choose(byLoad, replicationFactor, leaderZone));
         chosen.sort(Comparator.comparing((NodeId node) -> preferredLeaders.getOrDefault(node, 0))
                 .thenComparing(node -> node));
-        List<NodeId> placed = List.copyOf(chosen);
+        List<NodeId> placed = zones.ledFrom(leaderZone, chosen);
         count(placed);
         return placed;
     }
 
-    public List<List<NodeId>> place(int partitions, int replicationFactor) {
+    public List<List<NodeId>> place(int partitions, int replicationFactor, String leaderZone) {
         List<List<NodeId>> placed = new ArrayList<>(partitions);
         for (int partition = 0; partition < partitions; partition++) {
-            placed.add(place(replicationFactor));
+            placed.add(placeOne(replicationFactor, leaderZone));
         }
         return placed;
     }

@@ -13,6 +13,8 @@ import io.quorate.internal.v1.RegisteredTopic;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
+import io.quorate.node.cluster.maintenance.Maintenance;
+import io.quorate.node.cluster.maintenance.MaintenanceCodec;
 import io.quorate.node.cluster.security.AccessCodec;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.feature.Feature;
@@ -52,7 +54,8 @@ final class RegistryCodec {
             List<TopicState> topics,
             AccessState access,
             Map<String, String> answers,
-            Map<String, String> settings) {}
+            Map<String, String> settings,
+            Maintenance maintenance) {}
 
     /** A setting that has a field of its own, which every release reads. */
     private record OwnField(String name, TopicSetting<Long> setting) {}
@@ -71,12 +74,16 @@ final class RegistryCodec {
             Collection<TopicState> topics,
             AccessState.Image access,
             Map<String, String> answers,
-            Map<String, String> settings) {
+            Map<String, String> settings,
+            Maintenance maintenance) {
         MetadataState.Builder state = MetadataState.newBuilder()
                 .setVersion(featureLevel == 0 ? VERSION : VERSION_WITH_LEVEL)
                 .setFeatureLevel(featureLevel)
                 .setNextGroupId(nextGroupId)
                 .addAllSettings(SettingsCodec.encode(settings));
+        if (!maintenance.equals(Maintenance.NONE)) {
+            state.setMaintenance(MaintenanceCodec.encode(maintenance));
+        }
         if (access.revision() > 0) {
             state.setVersion(VERSION_WITH_ACCESS).setAccess(AccessCodec.encode(access));
         }
@@ -87,6 +94,7 @@ final class RegistryCodec {
                     .setIncarnation(node.incarnation())
                     .setPeerAddress(node.peerAddress())
                     .setKafkaAddress(node.kafkaAddress())
+                    .setZone(node.zone())
                     .setAdmission(node.admission())
                     .setState(encode(node.state())));
         }
@@ -98,8 +106,10 @@ final class RegistryCodec {
     }
 
     private static RegisteredTopic.Builder encode(TopicState topic) {
-        RegisteredTopic.Builder encoded =
-                RegisteredTopic.newBuilder().setTopic(topic.name()).setReplicationFactor(topic.replicationFactor());
+        RegisteredTopic.Builder encoded = RegisteredTopic.newBuilder()
+                .setTopic(topic.name())
+                .setReplicationFactor(topic.replicationFactor())
+                .addAllEarlierPartitionCounts(topic.earlierPartitionCounts());
         encoded.addAllSettings(writeSettings(topic.settings().asChange(), encoded));
         for (TopicState.PartitionState partition : topic.partitions()) {
             RegisteredPartition.Builder members = encoded.addPartitionsBuilder()
@@ -144,6 +154,7 @@ final class RegistryCodec {
                     node.getClientAddress(),
                     node.getPeerAddress(),
                     node.getKafkaAddress(),
+                    node.getZone(),
                     node.getIncarnation(),
                     node.getAdmission(),
                     state.getVersion() == VERSION_WITHOUT_MEMBERS ? NodeRecord.State.ACTIVE : decode(node.getState())));
@@ -163,7 +174,8 @@ final class RegistryCodec {
                 topics,
                 access,
                 answers,
-                SettingsCodec.decode(state.getSettingsList()));
+                SettingsCodec.decode(state.getSettingsList()),
+                MaintenanceCodec.decode(state.getMaintenance()));
     }
 
     private static TopicState decode(RegisteredTopic topic) {
@@ -182,7 +194,8 @@ final class RegistryCodec {
                 topic.getTopic(),
                 topic.getReplicationFactor(),
                 readSettings(topic, topic.getSettingsList()).applyTo(TopicSettings.DEFAULT),
-                partitions);
+                partitions,
+                topic.getEarlierPartitionCountsList());
     }
 
     private static List<NodeId> members(List<Integer> values) {

@@ -22,8 +22,14 @@ import java.util.stream.Stream;
  * A topic in the registry.
  *
  * @param partitions indexed by partition number
+ * @param earlierPartitionCounts the numbers of partitions from which the topic has grown at feature level 2, rising
  */
-public record TopicState(String name, int replicationFactor, TopicSettings settings, List<PartitionState> partitions) {
+public record TopicState(
+        String name,
+        int replicationFactor,
+        TopicSettings settings,
+        List<PartitionState> partitions,
+        List<Integer> earlierPartitionCounts) {
     /**
      * The current and the wanted members of a partition.
      *
@@ -148,6 +154,12 @@ public record TopicState(String name, int replicationFactor, TopicSettings setti
 
     public TopicState {
         partitions = List.copyOf(partitions);
+        earlierPartitionCounts = List.copyOf(earlierPartitionCounts);
+    }
+
+    /** Creates a topic that has never grown. */
+    public TopicState(String name, int replicationFactor, TopicSettings settings, List<PartitionState> partitions) {
+        this(name, replicationFactor, settings, partitions, List.of());
     }
 
     /** Whether the cluster keeps this topic for itself. */
@@ -173,6 +185,6 @@ public record TopicState(String name, int replicationFactor, TopicSettings setti
     TopicState with(int partition, PartitionState changed) {
         List<PartitionState> all = new ArrayList<>(partitions);
         all.set(partition, changed);
-        return new TopicState(name, replicationFactor, settings, all);
+        return new TopicState(name, replicationFactor, settings, all, earlierPartitionCounts);
     }
 }

@@ -57,6 +57,22 @@ public final class Actions {
     public static final Action CHANGE_CLUSTER = onCluster(administrative("ChangeCluster"));
     public static final Action PLAN_REBALANCE = needs("ChangeCluster", Right.DESCRIBE_CLUSTER);
 
+    public static final Action GET_STATUS = ofCluster("GetStatus");
+    public static final Action EXPLAIN_CLUSTER = ofCluster("Explain");
+    public static final Action GET_NODE_CONFIG = ofCluster("GetNodeConfig");
+    public static final Action CHECK_STOP = ofCluster("CheckStop");
+    public static final Action LIST_CLUSTER_EVENTS = ofCluster("ListClusterEvents");
+    public static final Action GET_HISTORY = ofCluster("GetHistory");
+    public static final Action GET_PROCESS_REPORT =
+            administrative("GetProcessReport").duringOutage();
+    public static final Action WATCH_CLUSTER = ofCluster("WatchCluster").lasting();
+    public static final Action LIST_TOPIC_SUMMARIES =
+            anyUser("ListTopicSummaries").duringOutage();
+    public static final Action LIST_PARTITION_SUMMARIES =
+            anyUser("ListPartitionSummaries").duringOutage();
+    public static final Action LIST_GROUP_SUMMARIES =
+            anyUser("ListGroupSummaries").duringOutage();
+
     // Any user may send these requests. Each topic or node in them needs its own right.
     public static final Action DESCRIBE_SETTINGS = anyUser("DescribeConfigs");
     public static final Action PLAN_SETTINGS = anyUser("AlterConfigs");
@@ -101,6 +117,10 @@ public final class Actions {
         return needs("Read", topic(READ, topic)).charged(Charge.READ).lasting();
     }
 
+    public static Action search(String topic) {
+        return read(topic).named("Search");
+    }
+
     public static Action getTail(String topic) {
         return needs("GetTail", topic(DESCRIBE, topic));
     }
@@ -118,6 +138,16 @@ public final class Actions {
     }
 
     // ---- topics
+
+    /** @param method shows the state of a topic, which operators need most during an outage */
+    public static Action inspectTopic(String method, String topic) {
+        return needs(method, topic(DESCRIBE, topic)).duringOutage();
+    }
+
+    /** @param method shows the state of a consumer group */
+    public static Action inspectGroup(String method, String group) {
+        return needs(method, group(DESCRIBE, group)).duringOutage();
+    }
 
     public static Action describeTopic(String topic) {
         return needs("DescribeTopic", topic(DESCRIBE, topic));
@@ -249,6 +279,10 @@ public final class Actions {
     }
 
     // ---- rights
+
+    private static Action ofCluster(String name) {
+        return needs(name, Right.DESCRIBE_CLUSTER).duringOutage();
+    }
 
     private static Action anyUser(String name) {
         return action(name, caller -> List.of());

@@ -183,6 +183,11 @@ public final class Caller {
         return credentials instanceof Credentials.Forwarded;
     }
 
+    /** Whether the node that has forwarded the call reports what the mode observe finds in it. */
+    private boolean isObservedElsewhere() {
+        return credentials instanceof Credentials.Forwarded forwarded && !forwarded.relayed();
+    }
+
     // ---- questions of the rules
 
     boolean is(String name) {
@@ -223,7 +228,7 @@ public final class Caller {
      */
     <T> T show(Action.Kind action, T answer, BiFunction<T, Viewer, T> filter) {
         // Without a login the whole call has been reported. The node that forwarded a call reports for it.
-        if (!isRestricted() && (isOff() || user().isEmpty() || isForwarded())) {
+        if (!isRestricted() && (isOff() || user().isEmpty() || isObservedElsewhere())) {
             return answer;
         }
         Viewer viewer = new Viewer(this);
@@ -248,7 +253,7 @@ public final class Caller {
     void admit(Consumer<Result<Caller>> then) {
         check(
                 opening,
-                this::loginObjection,
+                () -> loginObjection().filter(found -> isRestricted() || !isForwarded()),
                 0,
                 then,
                 () -> then.accept(charge(opening).map(release -> {
@@ -529,7 +534,7 @@ public final class Caller {
 
     private Optional<Refusal> enforce(Action.Kind action, Optional<Objection> objection) {
         // In the mode observe, the node that forwarded the call has reported it.
-        if (objection.isEmpty() || (!isRestricted() && isForwarded())) {
+        if (objection.isEmpty() || (!isRestricted() && isObservedElsewhere())) {
             return Optional.empty();
         }
         Objection found = objection.get();

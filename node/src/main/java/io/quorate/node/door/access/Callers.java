@@ -13,6 +13,7 @@ import io.quorate.node.door.login.Origin;
 import io.quorate.node.door.login.RecheckWhenCurrent;
 import io.quorate.node.door.login.ScramExchange;
 import io.quorate.node.door.quota.Quotas;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.seam.EventLoop;
 import java.util.LinkedHashSet;
 import java.util.Optional;
@@ -123,5 +124,9 @@ public final class Callers {
         if (checking) {
             loop.schedule(PAUSE_NANOS, this::checkSome);
         }
+    }
+
+    public boolean has(Feature feature) {
+        return security.has(feature);
     }
 }

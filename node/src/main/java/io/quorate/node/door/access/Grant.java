@@ -93,6 +93,16 @@ public final class Grant {
         return show(node().topics(), VisibleParts::ofTopics);
     }
 
+    /** Returns those of the topics that the caller may describe. */
+    public List<String> visibleTopics(List<String> topics) {
+        return show(topics, VisibleParts::ofNames);
+    }
+
+    /** Returns those of the consumer groups that the caller may describe. */
+    public List<String> visibleGroups(List<String> groups) {
+        return show(groups, VisibleParts::ofGroupNames);
+    }
+
     public Result<GroupApi> groups() {
         return node().groups().map(groups -> new VisibleGroups(groups, this));
     }

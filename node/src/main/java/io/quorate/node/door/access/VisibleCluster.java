@@ -31,5 +31,11 @@ public sealed interface VisibleCluster {
             Optional<Long> nowMillis)
             implements VisibleCluster {}
 
-    record Address(int nodeId, String clientAddress, String kafkaAddress, boolean up, ClusterView.Standing standing) {}
+    record Address(
+            int nodeId,
+            String clientAddress,
+            String kafkaAddress,
+            String zone,
+            boolean up,
+            ClusterView.Standing standing) {}
 }

@@ -27,7 +27,12 @@ final class VisibleParts {
                 all.nodeId(),
                 all.nodes().stream()
                         .map(node -> new VisibleCluster.Address(
-                                node.nodeId(), node.clientAddress(), node.kafkaAddress(), node.up(), node.standing()))
+                                node.nodeId(),
+                                node.clientAddress(),
+                                node.kafkaAddress(),
+                                node.zone(),
+                                node.up(),
+                                node.standing()))
                         .toList(),
                 ofTopics(all.topics(), viewer),
                 ofTopics(all.internalTopics(), viewer),
@@ -46,6 +51,12 @@ final class VisibleParts {
 
     static List<String> ofNames(List<String> topics, Viewer viewer) {
         return keep(topics, Function.identity(), viewer);
+    }
+
+    static List<String> ofGroupNames(List<String> groups, Viewer viewer) {
+        return groups.stream()
+                .filter(group -> viewer.sees(Right.group(Operation.DESCRIBE, group)))
+                .toList();
     }
 
     static List<GroupDescription.Summary> ofGroups(List<GroupDescription.Summary> all, Viewer viewer) {

@@ -76,8 +76,16 @@ public sealed interface Credentials {
         }
     }
 
-    /** Another node has checked the credentials, and passes the request on. Only the peer port may claim that. */
-    record Forwarded(Identity identity, String credential) implements Credentials {
+    /**
+     * Another node has checked the credentials, and passes the request on. Only the peer port may claim that.
+     *
+     * @param relayed whether that node has left the checks of rights, and their audit, to this one
+     */
+    record Forwarded(Identity identity, String credential, boolean relayed) implements Credentials {
+        public Forwarded(Identity identity, String credential) {
+            this(identity, credential, false);
+        }
+
         @Override
         public String label(Origin origin) {
             return credential;

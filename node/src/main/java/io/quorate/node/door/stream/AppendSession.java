@@ -5,6 +5,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.AppendTrace;
+import io.quorate.node.api.AppendTracer;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.Refusal;
@@ -18,6 +20,7 @@ import io.quorate.node.door.access.Permit;
 import io.quorate.node.door.quota.Tenant;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
+import io.quorate.wire.session.SessionToken;
 import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -71,7 +74,8 @@ public final class AppendSession {
         ENDED
     }
 
-    private record Early(long requestId, IncomingBatch batch) {}
+    private record Early(
+            long requestId, IncomingBatch batch, @Nullable AppendTrace trace) {}
 
     private final Streams streams;
     private final Tenant tenant;
@@ -94,7 +98,7 @@ public final class AppendSession {
     /** True once the session takes no more batches. */
     private boolean draining;
 
-    /** Ends a draining session after its last answer; null if it ends well. */
+    /** Ends a draining session after its last answer, or has ended the session; null if it ends well. */
     private @Nullable Refusal finalRefusal;
 
     /** Accepted batches without a result. Invariant: unrepeatableBatches <= unansweredBatches. */
@@ -118,7 +122,7 @@ public final class AppendSession {
 
     void open(OptionalLong generation, Runnable releaseLane) {
         this.releaseLane = releaseLane;
-        streams.whenAllowed(permit, Operation.WRITE, partition, this::refuse, () -> {
+        streams.whenAllowed(permit, Operation.WRITE, partition, SessionToken.EMPTY, this::refuse, () -> {
             if (state == State.OPENING) {
                 streams.api().openAppend(partition, generation).ifOkOrElse(this::onOpened, this::refuse);
             }
@@ -133,7 +137,7 @@ public final class AppendSession {
         while (!early.isEmpty()) {
             Early next = early.remove();
             streams.waiting.giveBack(waitingBytes(next.batch()));
-            handOver(next.requestId(), next.batch());
+            handOver(next.requestId(), next.batch(), next.trace());
         }
         finishIfDrained();
     }
@@ -160,11 +164,16 @@ public final class AppendSession {
      */
     public void append(long requestId, IncomingBatch batch) {
         permit.revokeIfStale();
+        AppendTracer tracer = streams.tracer;
+        AppendTrace trace =
+                tracer == null ? null : tracer.begin(partition, batch.payload().size(), batch.traceparent());
         if (isEnding()) {
+            traceRefusal(trace, finalRefusal);
             return;
         }
         Optional<Refusal> refusal = admit(batch);
         if (refusal.isPresent()) {
+            traceRefusal(trace, refusal.get());
             refuseBatch(requestId, refusal.get());
             return;
         }
@@ -172,9 +181,15 @@ public final class AppendSession {
         unansweredBytes += batch.payload().size();
         if (state == State.OPENING) {
             streams.waiting.take(waitingBytes(batch));
-            early.add(new Early(requestId, batch));
+            early.add(new Early(requestId, batch, trace));
         } else {
-            handOver(requestId, batch);
+            handOver(requestId, batch, trace);
+        }
+    }
+
+    private void traceRefusal(@Nullable AppendTrace trace, @Nullable Refusal refusal) {
+        if (trace != null && refusal != null) {
+            trace.onRefused(refusal, target == null ? OptionalLong.empty() : OptionalLong.of(target.generation()));
         }
     }
 
@@ -219,14 +234,15 @@ public final class AppendSession {
                 .retryAfter(RETRY_MILLIS);
     }
 
-    private void handOver(long requestId, IncomingBatch batch) {
+    private void handOver(long requestId, IncomingBatch batch, @Nullable AppendTrace trace) {
         Optional<Refusal> overQuota =
                 single ? tenant.admitAppend(batch.payload().size()) : Optional.empty();
         if (overQuota.isPresent()) {
+            traceRefusal(trace, overQuota.get());
             refuse(overQuota.get());
             return;
         }
-        Pending pending = new Pending(requestId, batch.payload());
+        Pending pending = new Pending(requestId, batch.payload(), trace);
         unrepeatableBatches += pending.idempotent ? 0 : 1;
         requireNonNull(target).append(batch.payload(), batch.triedSince(), batch.expectedNextOffset(), pending);
     }
@@ -314,6 +330,7 @@ public final class AppendSession {
 
     private void end(Refusal refusal, boolean retryMayHelp) {
         if (state != State.ENDED) {
+            finalRefusal = refusal;
             cancel();
             outlet.onRefused(refusal, retryMayHelp && unrepeatableBatches == 0);
         }
@@ -328,6 +345,7 @@ public final class AppendSession {
         releaseLane.run();
         permit.release();
         for (Early dropped : early) {
+            traceRefusal(dropped.trace(), finalRefusal);
             streams.waiting.giveBack(waitingBytes(dropped.batch()));
             tenant.onAnswered(single ? 0 : dropped.batch().payload().size());
         }
@@ -343,12 +361,20 @@ public final class AppendSession {
         /** Whether the batch has a producer id. */
         private final boolean idempotent;
 
-        private Pending(long requestId, Payload batch) {
+        private final @Nullable AppendTrace trace;
+
+        private Pending(long requestId, Payload batch, @Nullable AppendTrace trace) {
             Optional<BatchHeader> header = IncomingBatch.headerOf(batch);
             this.requestId = requestId;
             this.sizeBytes = batch.size();
             this.recordCount = header.isPresent() ? header.get().recordCount() : 0;
             this.idempotent = header.isPresent() && header.get().producerId() != 0;
+            this.trace = trace;
+        }
+
+        @Override
+        public @Nullable AppendTrace sampledTrace() {
+            return trace != null && trace.isSampled() ? trace : null;
         }
 
         @Override
@@ -361,6 +387,9 @@ public final class AppendSession {
         @Override
         public void onCommitted(long baseOffset, long generation, boolean duplicate) {
             onAnswered();
+            if (trace != null) {
+                trace.onAppended(baseOffset, recordCount, generation, duplicate);
+            }
             if (state != State.ENDED) {
                 unsentResults++;
                 outlet.onCommitted(
@@ -372,6 +401,7 @@ public final class AppendSession {
         @Override
         public void onRefused(Refusal refusal) {
             onAnswered();
+            traceRefusal(trace, refusal);
             end(about(requestId, refusal), refusal.retryMayHelp(idempotent));
         }
 

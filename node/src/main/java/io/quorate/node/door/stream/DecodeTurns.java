@@ -7,18 +7,24 @@ import io.quorate.node.seam.EventLoop;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Gives reads their turns on the decode thread, one response each, in order of arrival. Only a few jobs are under way,
  * which limits the memory of their results whatever the number of reads. Event loop only.
+ *
+ * <p>Reads that {@linkplain Decoder#yields yield} have a queue of their own, and only one of their jobs is under way.
  */
 final class DecodeTurns {
     private static final Logger LOG = LoggerFactory.getLogger(DecodeTurns.class);
 
     /** The thread works on one job while the result of the other is on its way back. */
     private static final int MAX_AT_ONCE = 2;
+
+    /** A read that yields lets this many jobs of other reads pass. So it is slow on a busy node, but never stuck. */
+    private static final int YIELDED_TURNS = 8;
 
     /** A read that needs decoding. A job that is under way is answered even if the read has ended. */
     interface Reader {
@@ -34,7 +40,14 @@ final class DecodeTurns {
     private final EventLoop loop;
     private final Executor thread;
     private final Set<Reader> waiting = new LinkedHashSet<>();
+    private final Set<Reader> yielding = new LinkedHashSet<>();
     private final Set<Reader> underWay = new LinkedHashSet<>();
+
+    /** The read that yields and whose job is under way. */
+    private @Nullable Reader served;
+
+    /** The jobs of other reads since the last one of a read that yields, up to {@link #YIELDED_TURNS}. */
+    private int passed;
 
     /** @param thread runs one task at a time */
     DecodeTurns(EventLoop loop, Executor thread) {
@@ -45,19 +58,31 @@ final class DecodeTurns {
     /** Queues the reader, unless it waits or is served already. */
     void request(Reader reader) {
         if (!underWay.contains(reader)) {
-            waiting.add(reader);
+            (reader.decoder().yields() ? yielding : waiting).add(reader);
             startJobs();
         }
     }
 
     void forget(Reader reader) {
         waiting.remove(reader);
+        yielding.remove(reader);
     }
 
     private void startJobs() {
-        while (underWay.size() < MAX_AT_ONCE && !waiting.isEmpty()) {
-            Reader reader = waiting.iterator().next();
-            waiting.remove(reader);
+        while (underWay.size() < MAX_AT_ONCE) {
+            boolean othersAreIdle = waiting.isEmpty() && underWay.isEmpty();
+            Reader reader;
+            if (served == null && !yielding.isEmpty() && (othersAreIdle || passed == YIELDED_TURNS)) {
+                reader = yielding.iterator().next();
+                served = reader;
+                passed = 0;
+            } else if (!waiting.isEmpty()) {
+                reader = waiting.iterator().next();
+                passed = Math.min(passed + 1, YIELDED_TURNS);
+            } else {
+                return;
+            }
+            forget(reader);
             underWay.add(reader);
             Decoder decoder = reader.decoder();
             Decoder.Job job = reader.nextJob();
@@ -80,6 +105,9 @@ final class DecodeTurns {
 
     private void deliver(Reader reader, Result<Decoder.Decoded> result) {
         underWay.remove(reader);
+        if (reader.equals(served)) {
+            served = null;
+        }
         try {
             result.ifOkOrElse(reader::onDecoded, reader::onRefused);
         } catch (RuntimeException bug) {

@@ -25,6 +25,11 @@ public interface Decoder {
      */
     record Decoded(long sizeBytes, long nextOffset, Consumer<Marks> send) {}
 
-    /** Returns at least one record. A refusal ends the read. */
+    /** Gets past at least one record. A refusal ends the read. */
     Result<Decoded> decode(Job job);
+
+    /** Whether other reads go first. A search yields, because it scans far more than it returns. */
+    default boolean yields() {
+        return false;
+    }
 }

@@ -16,6 +16,7 @@ import io.quorate.node.door.quota.Tenant;
 import io.quorate.raft.log.LogEntry;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -116,7 +117,7 @@ public final class PartitionRead {
 
     void open(ReadSpec spec, Runnable releaseLane) {
         this.releaseLane = releaseLane;
-        streams.whenAllowed(permit, Operation.READ, partition, this::refuse, () -> {
+        streams.whenAllowed(permit, Operation.READ, partition, spec.freshness().session(), this::refuse, () -> {
             if (!ended) {
                 streams.api().read(partition, spec, sink).ifOkOrElse(opened -> session = opened, this::refuse);
             }
@@ -153,13 +154,14 @@ public final class PartitionRead {
 
     /** Sends the marks, unless the client has had a response already. */
     public void sendFirstMarks() {
-        if (lastSent == null) {
-            streams.withLocalMarks(partition, this::sendMarks);
+        if (lastSent == null && session != null) {
+            OptionalLong staleness = session.stalenessMillis();
+            streams.withLocalMarks(partition, marks -> sendMarks(marks.withStaleness(staleness)));
         }
     }
 
     public void sendMarksIfChanged(Marks marks) {
-        if (!marks.equals(lastSent)) {
+        if (lastSent == null || marks.differFrom(lastSent)) {
             sendMarks(marks);
         }
     }

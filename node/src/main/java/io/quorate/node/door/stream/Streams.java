@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.stream;
 
+import io.quorate.node.api.AppendTracer;
 import io.quorate.node.api.Budget;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
@@ -14,11 +15,13 @@ import io.quorate.node.door.access.Caller;
 import io.quorate.node.door.access.Permit;
 import io.quorate.node.door.access.Right;
 import io.quorate.node.seam.EventLoop;
+import io.quorate.wire.session.SessionToken;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +34,10 @@ public final class Streams {
 
     final DecodeTurns decodeTurns;
 
+    /** Null if traces are off. */
+    @Nullable
+    AppendTracer tracer;
+
     private final OpenStreams open;
     private final Supplier<NodeApi> node;
 
@@ -39,6 +46,10 @@ public final class Streams {
         this.open = open;
         this.node = node;
         this.decodeTurns = new DecodeTurns(loop, decodeThread);
+    }
+
+    public void traceWith(AppendTracer tracer) {
+        this.tracer = tracer;
     }
 
     public AppendSession openAppend(
@@ -65,10 +76,19 @@ public final class Streams {
         return node.get();
     }
 
-    /** Runs {@code then} once the permit holds the right, and this node can tell whether the partition exists. */
+    /**
+     * Runs {@code then} once the permit holds the right, and this node can tell whether the partition exists.
+     *
+     * @param session this node also waits for its topics
+     */
     void whenAllowed(
-            Permit permit, Operation operation, TopicPartition partition, Consumer<Refusal> refuse, Runnable then) {
-        Runnable lookUp = () -> api().whenKnown(partition, unlessRefused(refuse, then));
+            Permit permit,
+            Operation operation,
+            TopicPartition partition,
+            SessionToken session,
+            Consumer<Refusal> refuse,
+            Runnable then) {
+        Runnable lookUp = () -> api().whenKnown(partition, session, unlessRefused(refuse, then));
         permit.request(Right.topic(operation, partition.topic()), unlessRefused(refuse, lookUp));
     }
 

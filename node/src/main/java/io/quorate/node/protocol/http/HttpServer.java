@@ -3,11 +3,22 @@ package io.quorate.node.protocol.http;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.protocol.http.exchange.Backend;
+import io.quorate.node.protocol.http.exchange.BrowserGuard;
+import io.quorate.node.protocol.http.exchange.Clients;
+import io.quorate.node.protocol.http.exchange.Exchange;
+import io.quorate.node.protocol.http.exchange.Extension;
+import io.quorate.node.protocol.http.exchange.HttpLimits;
+import io.quorate.node.protocol.http.exchange.HttpOptions;
+import io.quorate.node.protocol.http.exchange.HttpTls;
+import io.quorate.node.protocol.http.exchange.Port;
+import io.quorate.node.protocol.http.exchange.Problem;
 import io.quorate.node.protocol.http.json.BadInputException;
 import io.quorate.node.protocol.port.RefusedHandshake;
 import io.quorate.node.seam.EventLoop;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -80,10 +91,22 @@ public final class HttpServer implements AutoCloseable {
                 new ArrayByteBufferPool(0, -1, -1, -1, POOLED_BYTES, POOLED_BYTES));
     }
 
-    /** Opens the port with all routes, and returns its number. */
-    public int open(HttpOptions options) throws IOException {
+    /** Opens the port with all routes, and returns its number. The extensions get each request first, in this order. */
+    public int open(HttpOptions options, Extension... extensions) throws IOException {
+        return bind(options.listen(), allRoutes(options, extensions));
+    }
+
+    /** Serves all routes on a socket that listens already, and is in blocking mode. */
+    public void open(ServerSocketChannel socket, HttpOptions options, Extension... extensions) throws IOException {
+        Port connector = portAt(options.listen());
+        connector.open(socket);
+        add(connector, allRoutes(options, extensions));
+    }
+
+    private Consumer<Exchange> allRoutes(HttpOptions options, Extension... extensions) {
         BrowserGuard guard = new BrowserGuard(options);
-        return bind(options.listen(), exchange -> router.serve(exchange, guard));
+        List<Extension> first = List.of(extensions);
+        return exchange -> router.serve(exchange, guard, first);
     }
 
     /** Opens a port that serves only the metrics, and returns its number. */
@@ -92,11 +115,19 @@ public final class HttpServer implements AutoCloseable {
     }
 
     private int bind(InetSocketAddress address, Consumer<Exchange> service) throws IOException {
-        Port connector = new Port(jetty, address, tls, new SocketEvents(), backend::onRefused);
+        Port connector = portAt(address);
         connector.open();
+        add(connector, service);
+        return connector.getLocalPort();
+    }
+
+    private Port portAt(InetSocketAddress address) {
+        return new Port(jetty, address, tls, new SocketEvents(), backend::onRefused);
+    }
+
+    private void add(Port connector, Consumer<Exchange> service) {
         jetty.addConnector(connector);
         ports.put(connector, service);
-        return connector.getLocalPort();
     }
 
     public void start() {

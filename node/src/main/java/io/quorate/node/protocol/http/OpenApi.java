@@ -3,8 +3,15 @@ package io.quorate.node.protocol.http;
 
 import static io.quorate.node.protocol.http.json.Schemas.object;
 
+import io.quorate.node.protocol.http.exchange.Exchange;
+import io.quorate.node.protocol.http.exchange.Page;
+import io.quorate.node.protocol.http.exchange.StreamedResponse;
+import io.quorate.node.protocol.http.json.Comments;
 import io.quorate.node.protocol.http.json.Schemas;
 import io.quorate.node.protocol.http.json.Shape;
+import io.quorate.node.protocol.http.records.KeyedAppend;
+import io.quorate.v1.PlainRecord;
+import io.quorate.v1.TopicRecord;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,7 +24,9 @@ final class OpenApi {
     private static final Map<String, Object> STRING = Map.of("type", "string");
     private static final String CONVENTIONS =
             "Any node takes any request. Numbers of 64 bits are strings; requests may also give them as numbers."
-                    + " Bytes are text in `key` and `value`, or base64 in `keyBase64` and `valueBase64`. The comments in the .proto files explain each field.";
+                    + " Bytes are text in `key` and `value`, or base64 in `keyBase64` and `valueBase64`."
+                    + " In an append, `key` and `value` may be any JSON, which is stored as it is written; a string is stored without its quotes."
+                    + " The descriptions come from the .proto files, which write names in snake_case.";
 
     private final Schemas schemas = new Schemas();
     private final Map<String, Map<String, Object>> paths = new LinkedHashMap<>();
@@ -26,6 +35,7 @@ final class OpenApi {
 
     static Map<String, Object> describe(String version) {
         OpenApi api = new OpenApi();
+        Routes.ALL.forEach(route -> api.schemas.ofResponse(route.output()));
         Routes.ALL.forEach(api::addRoute);
         Stream.of(Page.values()).forEach(api::addPage);
         Object logins = object(
@@ -38,6 +48,8 @@ final class OpenApi {
                 "3.0.3",
                 "info",
                 object("title", "Quorate", "version", version, "description", CONVENTIONS),
+                "servers",
+                List.of(object("url", "/", "description", "The node that serves this description.")),
                 "paths",
                 api.paths,
                 "security",
@@ -61,28 +73,74 @@ final class OpenApi {
     }
 
     private void addRoute(Route route) {
-        Object output = schemas.of(route.output());
-        Object success =
-                switch (route.kind()) {
-                    case UNARY, APPEND -> content("Success.", Exchange.JSON, output);
-                    case LINES ->
-                        content(
-                                "One record per line. After a failure the last line is a Refusal, and the connection is cut.",
-                                RecordStream.LINES,
-                                output);
-                    case EVENTS ->
-                        content(
-                                "Each event without a name has a ReadRecord. The others are `watermarks`, `refusal` and `end`.",
-                                RecordStream.EVENTS,
-                                STRING);
-                };
-        Map<String, Object> operation = add(route.method(), route.path(), route.name(), route.summary(), success);
+        Map<String, Object> operation =
+                add(route.method(), route.path(), route.name(), route.summary(), success(route));
+        boolean ownMessages = route.kind() == Route.Kind.TOPIC_APPEND || route.kind() == Route.Kind.TOPIC_READ;
+        Schemas.describe(
+                operation,
+                ownMessages
+                        ? Comments.of(route.input().message())
+                        : Comments.of(route.rpc().getFullMethodName().replace('/', '.')));
         operation.put("parameters", parameters(route));
-        if (route.hasBody()) {
-            Map<String, Object> body = content("Unknown fields are refused.", Exchange.JSON, schemas.of(route.input()));
-            body.put("required", true);
-            operation.put("requestBody", body);
+        if (route.kind() == Route.Kind.TOPIC_APPEND) {
+            Object partial =
+                    content("A refusal. Some partitions may have their records.", Exchange.JSON, partial(route));
+            operation.put("responses", object("200", success(route), "default", partial));
         }
+        if (route.hasBody()) {
+            Map<String, Object> types = object(Exchange.JSON, object("schema", schemas.ofRequest(route.input())));
+            if (route.appends()) {
+                types.put(
+                        StreamedResponse.LINES,
+                        object("schema", schemas.ofRequest(Shape.of(PlainRecord.getDescriptor()))));
+            }
+            operation.put(
+                    "requestBody",
+                    object("description", "Unknown fields are refused.", "content", types, "required", true));
+        }
+    }
+
+    private Object success(Route route) {
+        Object output = schemas.ofResponse(route.output());
+        return switch (route.kind()) {
+            case UNARY, APPEND, TOPIC_APPEND -> content("Success.", Exchange.JSON, output);
+            case LINES ->
+                content(
+                        "One record per line. After a failure the last line is a Refusal, and the connection is cut.",
+                        StreamedResponse.LINES,
+                        output);
+            case EVENTS ->
+                content(
+                        "Each event without a name has a ReadRecord. The others are `watermarks`, `refusal` and `end`.",
+                        StreamedResponse.EVENTS,
+                        STRING);
+            case WATCH ->
+                content(
+                        "Each event without a name has this object. An event `refusal` ends the stream.",
+                        StreamedResponse.EVENTS,
+                        output);
+            case TOPIC_READ ->
+                object(
+                        "description",
+                        "One JSON document, one record per line, or server-sent events, as the header Accept asks. After"
+                                + " a failure the connection is cut.",
+                        "content",
+                        object(
+                                Exchange.JSON,
+                                object("schema", output),
+                                StreamedResponse.LINES,
+                                object("schema", schemas.ofResponse(Shape.of(TopicRecord.getDescriptor()))),
+                                StreamedResponse.EVENTS,
+                                object("schema", STRING)));
+        };
+    }
+
+    /** A refusal, with the fields of the answer if any partition was asked to append. */
+    private Object partial(Route route) {
+        Map<String, Object> fields = object("error", error());
+        fields.putAll(schemas.propertiesOf(route.output(), false));
+        return schemas.define(
+                "AppendTopicRefusal", object("type", "object", "required", List.of("error"), "properties", fields));
     }
 
     private Map<String, Object> add(String method, String path, String name, String summary, Object success) {
@@ -95,18 +153,22 @@ final class OpenApi {
     private List<Object> parameters(Route route) {
         List<Object> parameters = new ArrayList<>();
         for (String name : route.variables()) {
-            Object schema = schemas.of(Shape.of(route.input().message()).field(name, ""));
-            parameters.add(object("name", name, "in", "path", "required", true, "schema", schema));
+            Map<String, Object> parameter =
+                    schemas.parameter(Shape.of(route.input().message()).field(name, ""), true);
+            // The path may have the name of the .proto file.
+            parameter.put("name", name);
+            parameters.add(parameter);
         }
         if (!route.hasBody()) {
-            for (Shape.Field field : route.input().fields()) {
-                parameters.add(object("name", field.name(), "in", "query", "schema", schemas.of(field)));
-            }
+            route.input().fields().forEach(field -> parameters.add(schemas.parameter(field, false)));
         }
-        if (route.kind() == Route.Kind.APPEND) {
-            parameters.add(header(KeyedAppend.HEADER, "A retry with the same key gets the first answer."));
-        } else if (route.kind() == Route.Kind.EVENTS) {
-            parameters.add(header(RecordStream.LAST_EVENT_ID, "Continues after the event with this id."));
+        if (route.appends()) {
+            parameters.add(header(KeyedAppend.HEADER, "A retry with the same key stores no record twice."));
+        } else if (route.kind() == Route.Kind.EVENTS || route.kind() == Route.Kind.TOPIC_READ) {
+            parameters.add(header(StreamedResponse.LAST_EVENT_ID, "Continues after the event with this id."));
+        }
+        if (route.sessionToken().isPresent()) {
+            parameters.add(header(StreamedResponse.SESSION_TOKEN, "The same as the field sessionToken."));
         }
         return parameters;
     }
@@ -116,15 +178,18 @@ final class OpenApi {
     }
 
     private Object refusal() {
+        return schemas.define(
+                "Refusal",
+                object("type", "object", "required", List.of("error"), "properties", object("error", error())));
+    }
+
+    private static Object error() {
         Map<String, Object> fields = object("reason", STRING, "message", STRING);
         fields.put("retryable", object("type", "boolean"));
         fields.put("metadata", object("type", "object", "additionalProperties", STRING));
         List<String> required = List.copyOf(fields.keySet());
         fields.put("retryMs", object("type", "integer"));
-        Object error = object("type", "object", "required", required, "properties", fields);
-        return schemas.define(
-                "Refusal",
-                object("type", "object", "required", List.of("error"), "properties", object("error", error)));
+        return object("type", "object", "required", required, "properties", fields);
     }
 
     private static Map<String, Object> content(String description, String type, Object schema) {

@@ -3,6 +3,7 @@ package io.quorate.node.protocol.http;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
@@ -18,6 +19,7 @@ import java.util.function.UnaryOperator;
  * the body of a POST or PATCH, and from the query otherwise.
  *
  * @param name the operation's name in the OpenAPI description
+ * @param request an empty message of the type that the input fills
  * @param input the fields of the body or query
  * @param output the fields of the response, or of one record in a stream
  */
@@ -28,32 +30,46 @@ record Route(
         String summary,
         Kind kind,
         MethodDescriptor<Message, Message> rpc,
+        Message request,
         Shape input,
         Shape output) {
     enum Kind {
         UNARY,
         APPEND,
         LINES,
-        EVENTS
+        EVENTS,
+        WATCH,
+        TOPIC_APPEND,
+        TOPIC_READ
     }
 
     @SuppressWarnings("unchecked") // Requests are built only from the method's own prototype.
     static Route of(
             String method, String path, MethodDescriptor<? extends Message, ? extends Message> call, String summary) {
         MethodDescriptor<Message, Message> rpc = (MethodDescriptor<Message, Message>) call;
-        Route route = new Route(
-                method,
-                path,
-                requireNonNull(rpc.getBareMethodName()),
-                summary,
-                Kind.UNARY,
-                rpc,
-                Shape.of(prototype(rpc.getRequestMarshaller()).getDescriptorForType()),
-                Shape.of(prototype(rpc.getResponseMarshaller()).getDescriptorForType()));
-        for (String variable : route.variables()) {
-            route = route.withInput(shape -> shape.without(variable));
+        Message request = prototype(rpc.getRequestMarshaller());
+        Shape shape = Shape.of(request.getDescriptorForType());
+        return new Route(
+                        method,
+                        path,
+                        requireNonNull(rpc.getBareMethodName()),
+                        summary,
+                        Kind.UNARY,
+                        rpc,
+                        request,
+                        shape,
+                        shape)
+                .withMessages(request, prototype(rpc.getResponseMarshaller()));
+    }
+
+    /** For a route that makes many calls, and so has messages of its own. */
+    Route withMessages(Message newRequest, Message response) {
+        Shape shape = Shape.of(newRequest.getDescriptorForType());
+        for (String variable : variables()) {
+            shape = shape.without(variable);
         }
-        return route;
+        return new Route(
+                method, path, name, summary, kind, rpc, newRequest, shape, Shape.of(response.getDescriptorForType()));
     }
 
     private static Message prototype(MethodDescriptor.Marshaller<Message> marshaller) {
@@ -61,19 +77,28 @@ record Route(
     }
 
     Route as(String newName, Kind newKind) {
-        return new Route(method, path, newName, summary, newKind, rpc, input, output);
+        return new Route(method, path, newName, summary, newKind, rpc, request, input, output);
     }
 
     Route withInput(UnaryOperator<Shape> change) {
-        return new Route(method, path, name, summary, kind, rpc, change.apply(input), output);
+        return new Route(method, path, name, summary, kind, rpc, request, change.apply(input), output);
     }
 
     Route withOutput(UnaryOperator<Shape> change) {
-        return new Route(method, path, name, summary, kind, rpc, input, change.apply(output));
+        return new Route(method, path, name, summary, kind, rpc, request, input, change.apply(output));
     }
 
     boolean hasBody() {
         return method.equals("POST") || method.equals("PATCH");
+    }
+
+    boolean appends() {
+        return kind == Kind.APPEND || kind == Kind.TOPIC_APPEND;
+    }
+
+    /** Empty if the route keeps no session. */
+    Optional<FieldDescriptor> sessionToken() {
+        return Optional.ofNullable(request.getDescriptorForType().findFieldByName("session_token"));
     }
 
     boolean answers(String requestMethod) {
@@ -82,7 +107,7 @@ record Route(
     }
 
     Message.Builder newRequest() {
-        return prototype(rpc.getRequestMarshaller()).newBuilderForType();
+        return request.newBuilderForType();
     }
 
     List<String> variables() {
@@ -92,7 +117,7 @@ record Route(
     /**
      * Returns the variables with their values; empty if the path is not this route's.
      *
-     * @param requestPath as {@link Router#pathOf} returns it
+     * @param requestPath as {@link Exchange#path} returns it
      */
     Optional<List<Map.Entry<String, String>>> match(String requestPath) {
         String[] expected = path.split("/", 0);

@@ -2,13 +2,19 @@
 package io.quorate.node.protocol.http;
 
 import static io.quorate.node.protocol.http.json.BadInputException.quoted;
-import static java.util.Objects.requireNonNullElse;
 
 import com.google.protobuf.ByteString;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthGrpc;
-import io.quorate.node.protocol.http.json.BadInputException;
+import io.quorate.node.protocol.http.exchange.Backend;
+import io.quorate.node.protocol.http.exchange.BrowserGuard;
+import io.quorate.node.protocol.http.exchange.Exchange;
+import io.quorate.node.protocol.http.exchange.Extension;
+import io.quorate.node.protocol.http.exchange.HttpLimits;
+import io.quorate.node.protocol.http.exchange.NodeCalls;
+import io.quorate.node.protocol.http.exchange.Page;
+import io.quorate.node.protocol.http.exchange.Problem;
 import io.quorate.node.protocol.http.json.JsonOutput;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.ListEventsRequest;
@@ -17,16 +23,14 @@ import io.quorate.v1.SecurityMode;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.WhoAmIRequest;
 import io.quorate.v1.WhoAmIResponse;
+import io.quorate.wire.HealthNames;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
-import org.eclipse.jetty.util.URIUtil;
 
 /** Checks the head of a request and finds its route or page. HTTP loop only. */
 final class Router {
@@ -41,9 +45,10 @@ final class Router {
         this.translator = translator;
     }
 
-    void serve(Exchange exchange, BrowserGuard guard) {
+    void serve(Exchange exchange, BrowserGuard guard, List<Extension> extensions) {
         HttpFields headers = exchange.request().getHeaders();
-        Optional<Problem> forbidden = guard.check(headers, exchange.response().getHeaders());
+        Optional<Problem> forbidden = guard.check(
+                exchange, () -> extensions.stream().anyMatch(extension -> extension.takesLinksTo(exchange.path())));
         if (forbidden.isPresent()) {
             exchange.refuse(forbidden.get());
         } else if (headers.size() > HttpLimits.HEADERS) {
@@ -53,30 +58,24 @@ final class Router {
         } else if (exchange.request().getMethod().equals("OPTIONS")) {
             answerPreflight(exchange);
         } else {
-            Page.at(pathOf(exchange)).ifPresentOrElse(page -> show(exchange, page), () -> route(exchange));
+            String path = exchange.path();
+            for (Extension extension : extensions) {
+                if (extension.serve(exchange, path)) {
+                    return;
+                }
+            }
+            Page.at(path).ifPresentOrElse(page -> show(exchange, page), () -> route(exchange));
         }
     }
 
     /** Serves the port of {@code metrics.listen}, which Prometheus may call by any name. */
     void serveOnlyMetrics(Exchange exchange) {
-        if (pathOf(exchange).equals(Page.METRICS.path)) {
+        if (exchange.path().equals(Page.METRICS.path)) {
             show(exchange, Page.METRICS);
         } else {
             exchange.refuse(Problem.invalid(
                     HttpStatus.NOT_FOUND_404, "path", "metrics are at /metrics; http.listen serves everything else"));
         }
-    }
-
-    /** Returns the decoded path. A slash or percent sign within one of its parts stays encoded. */
-    static String pathOf(Exchange exchange) {
-        // Jetty drops path parameters, so DELETE /v1/topics/a;b would delete the topic a.
-        String raw = requireNonNullElse(exchange.request().getHttpURI().getPath(), "");
-        if (raw.contains(";")) {
-            throw new BadInputException("path", quoted(raw) + " must not contain a semicolon");
-        }
-        return Stream.of(requireNonNullElse(URIUtil.normalizePath(raw), "").split("/", -1))
-                .map(part -> URIUtil.decodePath(part).replace("%", "%25").replace("/", "%2F"))
-                .collect(Collectors.joining("/"));
     }
 
     /** The answer allows nothing unless the guard has named the origin. */
@@ -91,7 +90,7 @@ final class Router {
     }
 
     private void route(Exchange exchange) {
-        String path = pathOf(exchange);
+        String path = exchange.path();
         List<Route> here = Routes.ALL.stream()
                 .filter(route -> route.match(path).isPresent())
                 .toList();
@@ -107,25 +106,16 @@ final class Router {
                     "path",
                     "there is no route " + quoted(path) + "; GET / lists all routes"));
         } else {
-            refuseMethod(
-                    exchange,
-                    METHODS.stream()
-                            .filter(method -> here.stream().anyMatch(route -> route.answers(method)))
-                            .toList());
+            exchange.refuseMethod(METHODS.stream()
+                    .filter(method -> here.stream().anyMatch(route -> route.answers(method)))
+                    .toList());
         }
-    }
-
-    private static void refuseMethod(Exchange exchange, List<String> allowed) {
-        exchange.response().getHeaders().put(HttpHeader.ALLOW, String.join(", ", allowed));
-        String message = "this path takes " + String.join(" or ", allowed) + ", not "
-                + quoted(exchange.request().getMethod());
-        exchange.refuse(Problem.invalid(HttpStatus.METHOD_NOT_ALLOWED_405, "method", message));
     }
 
     private void show(Exchange exchange, Page page) {
         List<String> allowed = List.of("GET", "HEAD");
         if (!allowed.contains(exchange.request().getMethod())) {
-            refuseMethod(exchange, allowed);
+            exchange.refuseMethod(allowed);
             return;
         }
         switch (page) {
@@ -137,7 +127,12 @@ final class Router {
                 showHealth(
                         exchange,
                         LogServiceGrpc.SERVICE_NAME,
-                        "the node is not ready for clients; quorate explain says why");
+                        "the node is not ready for clients; quorate cluster status says why");
+            case CAUGHT_UP ->
+                showHealth(
+                        exchange,
+                        HealthNames.CAUGHT_UP,
+                        "the node is not ready, or has not caught up since its start; quorate cluster status says more");
             case METRICS -> ifPermitted(exchange, () -> showMetrics(exchange));
         }
     }

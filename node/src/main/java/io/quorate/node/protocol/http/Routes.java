@@ -3,10 +3,16 @@ package io.quorate.node.protocol.http;
 
 import io.quorate.node.protocol.http.Route.Kind;
 import io.quorate.node.protocol.http.json.Shape;
+import io.quorate.v1.AppendTopicRequest;
+import io.quorate.v1.AppendTopicResponse;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.GroupServiceGrpc;
+import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.ReadRecord;
+import io.quorate.v1.ReadTopicRequest;
+import io.quorate.v1.ReadTopicResponse;
+import io.quorate.v1.SearchServiceGrpc;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
 import java.util.List;
@@ -19,7 +25,7 @@ final class Routes {
     private static final String GROUP = "/v1/groups/{group}";
     private static final String USER = "/v1/users/{user}";
 
-    static final List<Route> ALL = Stream.of(log(), topics(), groups(), cluster(), logins(), rights())
+    static final List<Route> ALL = Stream.of(log(), topics(), groups(), cluster(), inspection(), logins(), rights())
             .flatMap(List::stream)
             .toList();
 
@@ -27,6 +33,13 @@ final class Routes {
 
     private static List<Route> log() {
         return List.of(
+                Route.of("POST", TOPIC + "/records", LogServiceGrpc.getAppendMethod(), "Append records by their keys")
+                        .as("AppendTopic", Kind.TOPIC_APPEND)
+                        .withMessages(
+                                AppendTopicRequest.getDefaultInstance(), AppendTopicResponse.getDefaultInstance()),
+                Route.of("GET", TOPIC + "/records", LogServiceGrpc.getReadMethod(), "Read or follow all partitions")
+                        .as("ReadTopic", Kind.TOPIC_READ)
+                        .withMessages(ReadTopicRequest.getDefaultInstance(), ReadTopicResponse.getDefaultInstance()),
                 Route.of(
                                 "POST",
                                 PARTITION + "/records",
@@ -48,7 +61,8 @@ final class Routes {
                         PARTITION + "/offset",
                         LogServiceGrpc.getFindOffsetMethod(),
                         "Find the offset of a time"),
-                Route.of("POST", PARTITION + "/trim", LogServiceGrpc.getTrimMethod(), "Delete the oldest records"));
+                Route.of("POST", PARTITION + "/trim", LogServiceGrpc.getTrimMethod(), "Delete the oldest records"),
+                Route.of("GET", TOPIC + "/search", SearchServiceGrpc.getSearchMethod(), "Find records, page by page"));
     }
 
     private static Route read(String path, String summary) {
@@ -109,6 +123,81 @@ final class Routes {
                         PARTITION + "/accept-loss",
                         ClusterServiceGrpc.getAcceptLossMethod(),
                         "Give up this node's damaged records"));
+    }
+
+    private static List<Route> inspection() {
+        return List.of(
+                Route.of(
+                        "GET",
+                        "/v1/cluster/status",
+                        InspectionServiceGrpc.getGetStatusMethod(),
+                        "Get the health of the whole cluster"),
+                Route.of(
+                        "GET",
+                        "/v1/explain",
+                        InspectionServiceGrpc.getExplainMethod(),
+                        "Explain what is wrong, and what helps"),
+                Route.of(
+                        "GET",
+                        "/v1/summaries/topics",
+                        InspectionServiceGrpc.getListTopicSummariesMethod(),
+                        "List topics with size, rate and health"),
+                Route.of(
+                        "GET",
+                        "/v1/summaries/partitions",
+                        InspectionServiceGrpc.getListPartitionSummariesMethod(),
+                        "List partitions, the worst first"),
+                Route.of(
+                        "GET",
+                        "/v1/summaries/groups",
+                        InspectionServiceGrpc.getListGroupSummariesMethod(),
+                        "List consumer groups with their lag"),
+                Route.of(
+                        "GET",
+                        PARTITION + "/replicas",
+                        InspectionServiceGrpc.getListReplicasMethod(),
+                        "Get all replicas of a partition"),
+                Route.of(
+                        "GET",
+                        PARTITION + "/generations",
+                        InspectionServiceGrpc.getListGenerationsMethod(),
+                        "List who led a partition when"),
+                Route.of(
+                        "GET",
+                        GROUP + "/lag",
+                        InspectionServiceGrpc.getGetGroupLagMethod(),
+                        "Get the lag in records and in time"),
+                Route.of(
+                        "GET",
+                        "/v1/nodes/{nodeId}/config",
+                        InspectionServiceGrpc.getGetNodeConfigMethod(),
+                        "Get a node's settings and their sources"),
+                Route.of(
+                        "GET",
+                        "/v1/nodes/{nodeId}/can-stop",
+                        InspectionServiceGrpc.getCheckStopMethod(),
+                        "Check whether a node can stop"),
+                Route.of(
+                        "GET",
+                        "/v1/events",
+                        InspectionServiceGrpc.getListClusterEventsMethod(),
+                        "List the events of all nodes"),
+                Route.of(
+                                "GET",
+                                "/v1/watch",
+                                InspectionServiceGrpc.getWatchClusterMethod(),
+                                "Watch the cluster as server-sent events")
+                        .as("WatchCluster", Kind.WATCH),
+                Route.of(
+                        "GET",
+                        "/v1/history",
+                        InspectionServiceGrpc.getGetHistoryMethod(),
+                        "Get the figures of the last six hours"),
+                Route.of(
+                        "GET",
+                        "/v1/process",
+                        InspectionServiceGrpc.getGetProcessReportMethod(),
+                        "Get this node's part of a support bundle"));
     }
 
     private static List<Route> logins() {

@@ -4,15 +4,31 @@ package io.quorate.node.protocol.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.quorate.node.protocol.http.exchange.Backend;
+import io.quorate.node.protocol.http.exchange.Clients;
+import io.quorate.node.protocol.http.exchange.Exchange;
+import io.quorate.node.protocol.http.exchange.NodeCalls;
+import io.quorate.node.protocol.http.exchange.Problem;
+import io.quorate.node.protocol.http.exchange.RequestBody;
+import io.quorate.node.protocol.http.exchange.StreamedResponse;
 import io.quorate.node.protocol.http.json.BadInputException;
 import io.quorate.node.protocol.http.json.JsonInput;
 import io.quorate.node.protocol.http.json.JsonOutput;
 import io.quorate.node.protocol.http.json.Shape;
+import io.quorate.node.protocol.http.records.KeyedAppend;
+import io.quorate.node.protocol.http.records.RecordStream;
+import io.quorate.node.protocol.http.records.TopicAppend;
+import io.quorate.node.protocol.http.records.TopicStream;
 import io.quorate.v1.AppendRequest;
+import io.quorate.v1.AppendTopicRequest;
 import io.quorate.v1.PlainRecords;
 import io.quorate.v1.ReadRequest;
+import io.quorate.v1.ReadTopicRequest;
 import io.quorate.v1.SecurityServiceGrpc;
+import io.quorate.v1.WatchClusterRequest;
 import io.quorate.v1.WhoAmIRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -33,9 +49,12 @@ final class Translator {
     private static final int MARGIN_BYTES = 1 << 20;
 
     private final Backend backend;
-    private final Set<RecordStream> openReads = new LinkedHashSet<>();
+    private final Set<StreamedResponse> openReads = new LinkedHashSet<>();
     private final CompletableFuture<Void> readsEnded = new CompletableFuture<>();
     private boolean stopping;
+
+    /** Counts the appends to topics, so that records without a key go to the partitions in turn. */
+    private long topicAppends;
 
     Translator(Backend backend) {
         this.backend = backend;
@@ -44,8 +63,9 @@ final class Translator {
     /** On a node with TLS, the login is checked before a large body is read. Strangers then cannot use up the memory. */
     void serve(Exchange exchange, Route route, List<Map.Entry<String, String>> pathVariables) {
         Request request = exchange.request();
-        boolean mayBeLarge =
-                request.getLength() > Clients.FREE_BYTES || request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING);
+        boolean mayBeLarge = request.getLength() > Clients.FREE_BYTES
+                || request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING)
+                || request.getHeaders().contains(HttpHeader.CONTENT_ENCODING);
         if (mayBeLarge && backend.tls().isPresent()) {
             new NodeCalls(backend, exchange)
                     .ask(
@@ -64,19 +84,31 @@ final class Translator {
         Request request = exchange.request();
         List<Map.Entry<String, String>> query = queryOf(request);
         // A field in the wrong place must not be ignored: it may be a condition, or ask for a dry run.
-        if (route.hasBody()) {
+        if (route.appends() && RequestBody.hasLines(exchange)) {
+            // The lines have no place for the other fields.
+            JsonInput.readParameters(query, route.input().without("records"), message);
+            RequestBody.receiveRecords(exchange, body -> {
+                JsonInput.readLines(body, route.input().field("records", ""), message);
+                call(exchange, route, message);
+            });
+        } else if (route.hasBody()) {
             if (!query.isEmpty()) {
                 throw new BadInputException(
                         query.get(0).getKey(),
                         "is in the query; " + route.method() + " takes its fields in the JSON body");
             }
-            RequestBody.receive(exchange, body -> {
+            Consumer<ByteString> onBody = body -> {
                 JsonInput.readBody(body, route.input(), message);
-                call(exchange, route, message.build());
-            });
+                call(exchange, route, message);
+            };
+            if (route.appends()) {
+                RequestBody.receiveRecords(exchange, onBody);
+            } else {
+                RequestBody.receive(exchange, onBody);
+            }
         } else {
             JsonInput.readParameters(query, route.input(), message);
-            RequestBody.requireEmpty(exchange, () -> call(exchange, route, message.build()));
+            RequestBody.requireEmpty(exchange, () -> call(exchange, route, message));
         }
     }
 
@@ -91,7 +123,29 @@ final class Translator {
         return parameters;
     }
 
-    private void call(Exchange exchange, Route route, Message parsed) {
+    /** A read's token comes in a header, so clients send it back there. To ignore it would give them stale records. */
+    private static void addSessionHeader(Exchange exchange, FieldDescriptor field, Message.Builder message) {
+        exchange.header(StreamedResponse.SESSION_TOKEN).ifPresent(token -> {
+            // Tokens that are joined by a dot stand for both sessions.
+            message.setField(field, message.hasField(field) ? message.getField(field) + "." + token : token);
+        });
+    }
+
+    private void call(Exchange exchange, Route route, Message.Builder message) {
+        route.sessionToken().ifPresent(field -> addSessionHeader(exchange, field, message));
+        Message request = message.build();
+        if (request instanceof ReadTopicRequest read) {
+            stream(exchange, TopicStream.of(backend, exchange, read));
+        } else if (!(request instanceof AppendTopicRequest append)) {
+            callOnce(exchange, route, request);
+        } else if (exchange.client().hold(TopicAppend.footprint(append))) {
+            new TopicAppend(backend, exchange, append, backend.maxBatchBytes() + MARGIN_BYTES, topicAppends++).start();
+        } else {
+            exchange.refuse(exchange.noMemory());
+        }
+    }
+
+    private void callOnce(Exchange exchange, Route route, Message parsed) {
         // The node refuses an empty list after it has checked the login. Without any list it would offer `batch`, which
         // only gRPC has.
         Message request = parsed instanceof AppendRequest append && !append.hasRecords()
@@ -111,12 +165,12 @@ final class Translator {
         Consumer<Message> reply = answer -> exchange.reply(new JsonOutput().message(route.output(), answer));
         Optional<String> key = KeyedAppend.keyOf(exchange);
         if (request instanceof ReadRequest read) {
-            stream(
-                    exchange,
-                    calls,
-                    read.toBuilder()
-                            .setFollow(route.kind() == Route.Kind.EVENTS)
-                            .build());
+            ReadRequest whole = read.toBuilder()
+                    .setFollow(route.kind() == Route.Kind.EVENTS)
+                    .build();
+            stream(exchange, new RecordStream(exchange, calls, whole));
+        } else if (request instanceof WatchClusterRequest watch) {
+            stream(exchange, new WatchStream(exchange, calls, watch));
         } else if (request instanceof AppendRequest append && key.isPresent()) {
             KeyedAppend.start(exchange, calls, append, key.get(), reply);
         } else if (key.isPresent() && !route.method().equals("GET")) {
@@ -126,9 +180,8 @@ final class Translator {
         }
     }
 
-    private void stream(Exchange exchange, NodeCalls calls, ReadRequest request) {
-        RecordStream stream = new RecordStream(exchange, calls, request);
-        if (backend.refusesReadsOverHttp10() && !RecordStream.hasChunks(exchange)) {
+    private void stream(Exchange exchange, StreamedResponse stream) {
+        if (backend.refusesReadsOverHttp10() && !StreamedResponse.hasChunks(exchange)) {
             exchange.refuse(Problem.invalid(
                     HttpStatus.HTTP_VERSION_NOT_SUPPORTED_505,
                     "request",
@@ -156,7 +209,7 @@ final class Translator {
     /** Ends all reads as SHUTTING_DOWN. The future completes when their clients have got that, or have gone. */
     CompletableFuture<Void> endReads() {
         stopping = true;
-        List.copyOf(openReads).forEach(RecordStream::stop);
+        List.copyOf(openReads).forEach(StreamedResponse::stop);
         reportIfReadsEnded();
         return readsEnded;
     }

@@ -7,9 +7,7 @@
  * that keeps the work on JSON away from replication.
  *
  * <p>Read {@code Routes} first: it is the whole API. Then follow a request from
- * {@link io.quorate.node.protocol.http.HttpServer} through {@code Router} and {@code Exchange} to {@code NodeCalls}.
- * {@code RecordStream} and {@code ResumingRead} serve reads. {@code Port} adds TLS. {@code BrowserGuard} and
- * {@code Clients} protect the node.
+ * {@link io.quorate.node.protocol.http.HttpServer} through {@code Router} to {@code Translator}.
  */
 @NullMarked
 package io.quorate.node.protocol.http;

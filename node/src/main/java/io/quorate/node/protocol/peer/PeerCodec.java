@@ -11,6 +11,7 @@ import io.quorate.node.protocol.rpc.PayloadBytes;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.ClockReading;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.text.PlainName;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
@@ -195,6 +196,7 @@ public final class PeerCodec {
                 .setDiskStalled(status.diskStalled())
                 .setPeerAddress(status.peerAddress())
                 .setKafkaAddress(status.kafkaAddress())
+                .setZone(status.zone())
                 .setFeatureLevel(status.featureLevel());
         if (!status.lineage().equals(PeerMessage.Lineage.NONE)) {
             frame.setLineage(LineageCodec.encode(status.lineage()));
@@ -250,7 +252,15 @@ public final class PeerCodec {
                 level("feature_level", frame.getFeatureLevel()),
                 frame.hasClock() ? decode(frame.getClock()) : Optional.empty(),
                 frame.hasLineage() ? LineageCodec.decode(frame.getLineage()) : PeerMessage.Lineage.NONE,
-                frame.getKafkaAddress());
+                frame.getKafkaAddress(),
+                zone(frame.getZone()));
+    }
+
+    private static String zone(String name) throws MalformedMessageException {
+        if (!name.isEmpty() && !PlainName.FORM.matcher(name).matches()) {
+            throw new MalformedMessageException("zone is not " + PlainName.LIMITS);
+        }
+        return name;
     }
 
     private static int level(String field, int value) throws MalformedMessageException {

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 
 /**
  * A protocol in a module of its own. The server looks for it with {@link java.util.ServiceLoader}, and only if its port
- * is configured. The constructor runs on the starting thread, so it may load classes. All else runs on the event loop.
+ * is configured. The constructor runs on a worker, so it may load classes. All else runs on the event loop.
  */
 public interface Protocol {
     /**

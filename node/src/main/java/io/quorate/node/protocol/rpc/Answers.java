@@ -7,6 +7,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.door.stream.Streams;
+import io.quorate.wire.session.SessionToken;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -16,8 +17,14 @@ public final class Answers {
 
     /** Runs {@code answer} once the node knows whether the partition exists; see {@link NodeApi#whenKnown}. */
     public static void whenKnown(NodeApi node, TopicPartition partition, StreamObserver<?> client, Runnable answer) {
+        whenKnown(node, partition, SessionToken.EMPTY, client, answer);
+    }
+
+    /** The node also waits for the topics of the session. */
+    public static void whenKnown(
+            NodeApi node, TopicPartition partition, SessionToken session, StreamObserver<?> client, Runnable answer) {
         Consumer<Refusal> refuse = refusal -> client.onError(ErrorMapping.toStatus(refusal));
-        node.whenKnown(partition, Streams.unlessRefused(refuse, answer));
+        node.whenKnown(partition, session, Streams.unlessRefused(refuse, answer));
     }
 
     /** Answers a request that is safe to send again after an unknown outcome. */

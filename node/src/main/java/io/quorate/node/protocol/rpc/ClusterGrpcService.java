@@ -5,6 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.EventQuery;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.cluster.security.AccessMessages;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.door.access.VisibleCluster;
@@ -88,6 +89,7 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
                 .setNodeId(node.nodeId())
                 .setClientAddress(node.clientAddress())
                 .setKafkaAddress(node.kafkaAddress())
+                .setZone(node.zone())
                 .setState(node.up() ? NodeState.NODE_STATE_UP : NodeState.NODE_STATE_DOWN)
                 .setStanding(ViewCodec.toProto(node.standing())));
         return response.build();

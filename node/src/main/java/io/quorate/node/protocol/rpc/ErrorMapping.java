@@ -214,6 +214,7 @@ public final class ErrorMapping {
                     NOT_ENOUGH_NODES,
                     CHANGE_REFUSED,
                     FEATURE_NOT_ENABLED,
+                    INVALID_SESSION,
                     UNKNOWN_MEMBER,
                     MEMBER_FENCED,
                     NOT_OWNER,

@@ -4,12 +4,11 @@ package io.quorate.node.protocol.rpc;
 import io.quorate.node.api.EventPage;
 import io.quorate.node.api.EventQuery;
 import io.quorate.node.api.NodeEvent;
-import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.report.EventCodec;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
-import io.quorate.v1.Event;
-import io.quorate.v1.EventKind;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /** Converts event queries and events from and to {@code quorate.v1} messages. */
@@ -43,26 +42,9 @@ final class EventMessages {
                 .setNowMs(page.nowMillis())
                 .setLastSequence(page.lastSequence());
         for (NodeEvent event : page.events()) {
-            response.addEvents(toProto(event, page));
+            response.addEvents(EventCodec.toProto(
+                    event, Optional.ofNullable(page.partitions().get(event.groupId()))));
         }
         return response.build();
-    }
-
-    private static Event toProto(NodeEvent event, EventPage page) {
-        Event.Builder message = Event.newBuilder()
-                .setSequence(event.sequence())
-                .setTimeMs(event.timeMillis())
-                .setKind(EventKind.valueOf("EVENT_KIND_" + event.kind().name()))
-                .setGeneration(event.generation())
-                .setPeerId(event.peer())
-                .setDetail(event.detail());
-        if (!event.concernsNode()) {
-            message.setGroupId(event.groupId());
-            TopicPartition partition = page.partitions().get(event.groupId());
-            if (partition != null) {
-                message.setTopic(partition.topic()).setPartition(partition.partition());
-            }
-        }
-        return message.build();
     }
 }

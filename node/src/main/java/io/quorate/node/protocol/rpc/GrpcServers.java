@@ -31,8 +31,11 @@ public final class GrpcServers {
      */
     static final int MAX_CALLS_PER_CONNECTION = 2 * Quotas.MAX_OPEN_STREAMS;
 
-    /** A peer passes on this many calls of its clients at most. */
-    public static final int MAX_PEER_CALLS_PER_CONNECTION = 1280;
+    /** A peer passes on this many calls of its clients to leaders at most. */
+    public static final int MAX_FORWARDED_CALLS = 1280;
+
+    /** A peer passes on this many further calls at most, to the nodes that their clients have named. */
+    public static final int MAX_RELAYED_CALLS = 3072;
 
     /**
      * A connection with more stream resets than this is closed. That stops clients that open and reset streams as fast
@@ -69,7 +72,7 @@ public final class GrpcServers {
                         Math.addExact(Math.max(maxBatchBytes, MAX_PEER_FRAME_BYTES), MESSAGE_MARGIN_BYTES))
                 // Half of the peers' ping interval, because their clocks may run differently.
                 .permitKeepAliveTime(5, TimeUnit.SECONDS)
-                .maxConcurrentCallsPerConnection(MAX_PEER_CALLS_PER_CONNECTION);
+                .maxConcurrentCallsPerConnection(MAX_FORWARDED_CALLS + MAX_RELAYED_CALLS);
     }
 
     /** HTTP/2 frames keep their default size of 16 KiB. Larger frames cost the event loop more time per byte. */

@@ -9,6 +9,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
+import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.v1.AlterTopicRequest;

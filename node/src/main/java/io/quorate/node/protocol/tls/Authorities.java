@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The authorities in {@code tls.ca_file}. The JDK checks a chain only up to the first of them, and takes that one as a
+ * The authorities in {@code tls.ca_file} or {@code tls.client_ca_file}. The JDK checks a chain only up to the first of them, and takes that one as a
  * name and a key without dates or limits. This class finds the rest of the chain. Immutable.
  */
 final class Authorities {
@@ -67,8 +67,34 @@ final class Authorities {
                 .orElse(Instant.MAX);
     }
 
+    /** Whether one of these has the name and the key of the certificate. */
+    boolean has(X509Certificate certificate) {
+        return all.stream().anyMatch(authority -> isSame(authority, certificate));
+    }
+
+    /**
+     * Names the last of the authorities that end soon.
+     *
+     * @param key the setting that names their file
+     * @param except those whose end is reported in another way
+     */
+    Optional<String> warningOfEnd(String key, List<X509Certificate> except, Instant now) {
+        List<X509Certificate> ending = latest(now)
+                .filter(authority -> !except.contains(authority))
+                .filter(authority -> Certificates.endOf(authority).isBefore(now.plus(OwnCertificate.EXPIRY_NOTICE)))
+                .sorted(Comparator.comparing(Certificates::endOf).reversed())
+                .toList();
+        return ending.stream()
+                .findFirst()
+                .map(authority -> "the authority " + Certificates.nameOf(authority) + " in " + key + " ends at "
+                        + Certificates.endOf(authority)
+                        + (ending.size() > 1 ? ", and " + (ending.size() - 1) + " more before it" : "")
+                        + "; its users are refused from then on, so renew it,"
+                        + " or remove it once no node or user has a certificate from it");
+    }
+
     /** Leaves out an authority if the file also has its renewed certificate. */
-    Stream<X509Certificate> latest(Instant now) {
+    private Stream<X509Certificate> latest(Instant now) {
         return all.stream().filter(one -> all.stream()
                 .filter(other -> isSame(one, other))
                 .noneMatch(other -> Certificates.bestAt(now).compare(other, one) < 0));

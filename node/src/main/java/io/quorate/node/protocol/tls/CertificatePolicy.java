@@ -78,7 +78,7 @@ final class CertificatePolicy extends TrustDecorator {
             }
             refusal = refusal.or(() -> refused.map(Flaw::text));
         }
-        throw new Refused(refusal.orElse("no single authority in tls.ca_file has issued it"));
+        throw new Refused(refusal.orElse("no single trusted authority has issued it"));
     }
 
     /**

@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -28,21 +27,25 @@ final class CertifiedConnections {
     private static final Duration RENEWAL_NOTICE = Duration.ofSeconds(5);
 
     /**
-     * @param authorities the authorities that were trusted when the connection was last checked
-     * @param until the time at which the next of them expires
+     * @param material the files that were in use when the connection was last checked
+     * @param until the time at which the next of their authorities expires
      */
-    private record Checked(Set<X509Certificate> authorities, Instant until, boolean renews) {
+    private record Checked(TlsMaterial material, Instant until, boolean client, boolean renews) {
         boolean isOutdated(TlsMaterial current, Instant now) {
-            return !current.authorities().containsAll(authorities) || renews && now.isAfter(until);
+            return !current.keepsTrustOf(material, client) || renews && now.isAfter(until);
+        }
+
+        boolean isTrustedBy(TlsMaterial current, X509Certificate[] chain) {
+            return client ? current.trusts(chain) : current.trustsPeer(chain);
         }
     }
 
     private final Map<Channel, Checked> open = new ConcurrentHashMap<>();
 
     /** Any thread; the connection is registered with its loop. */
-    void watch(Channel connection, TlsMaterial material, boolean renews) {
+    void watch(Channel connection, TlsMaterial material, boolean client) {
         // A resumed handshake relies on a check that may be as old as the material.
-        open.put(connection, new Checked(material.authorities(), material.firstEndOfAuthority(), renews));
+        open.put(connection, new Checked(material, material.firstEndOfAuthority(), client, client));
         connection.closeFuture().addListener(closed -> open.remove(connection));
     }
 
@@ -59,17 +62,17 @@ final class CertifiedConnections {
             X509Certificate[] chain = chainOf(tls.engine().getSession());
             if (chain.length == 0) {
                 open.remove(connection);
-            } else if (checked.isOutdated(current, now) && !current.trusts(chain)) {
+            } else if (checked.isOutdated(current, now) && !checked.isTrustedBy(current, chain)) {
                 LOG.info(
                         "closing the connection with {}: its certificate is no longer trusted",
                         connection.remoteAddress());
                 // From here the socket closes at once. gRPC would wait for the open calls.
                 context.close();
             } else if (checked.renews() && chain[0].getNotAfter().toInstant().isBefore(now.plus(RENEWAL_NOTICE))) {
-                open.replace(connection, new Checked(current.authorities(), until, false));
+                open.replace(connection, new Checked(current, until, true, false));
                 connection.close();
             } else {
-                open.replace(connection, new Checked(current.authorities(), until, checked.renews()));
+                open.replace(connection, new Checked(current, until, checked.client(), checked.renews()));
             }
         });
     }

@@ -27,7 +27,8 @@ public final class HandshakeFailure {
         }
         Throwable root = causes.get(causes.size() - 1);
         if (root instanceof CertPathBuilderException) {
-            return Optional.of("its certificate is from no authority in tls.ca_file");
+            return Optional.of("its certificate is from no authority in tls.ca_file"
+                    + " (for a client: in tls.client_ca_file, if that is set)");
         }
         if (root instanceof CertificatePolicy.Refused) {
             return Optional.of(printable("its certificate is refused: " + root.getMessage()));

@@ -23,7 +23,7 @@ import javax.net.ssl.X509TrustManager;
 
 /** The node's own certificate, checked as its peers and clients will check it. Immutable. */
 final class OwnCertificate {
-    private static final Duration EXPIRY_NOTICE = Duration.ofDays(14);
+    static final Duration EXPIRY_NOTICE = Duration.ofDays(14);
 
     private final TlsConfig files;
     private final Authorities authorities;
@@ -34,7 +34,7 @@ final class OwnCertificate {
     OwnCertificate(TlsConfig files, String cluster, NodeId self, Authorities authorities, X509TrustManager jdk) {
         this.files = files;
         this.authorities = authorities;
-        CertifiedKey read = CertifiedKey.read(files.certFile(), files.keyFile());
+        CertifiedKey read = CertifiedKey.read(files.certFile(), files.keyFile(), files.passwordFile());
         Instant now = Instant.now();
         checkName(read.certificate(), cluster, self);
         read.requireFit(files.certFile(), Certificates.Usage.SERVER, Certificates.Usage.CLIENT);
@@ -73,7 +73,7 @@ final class OwnCertificate {
      */
     List<String> warnings(String host, Instant now) {
         List<String> warnings = new ArrayList<>();
-        if (!AlternativeNames.covers(own.certificate(), host)) {
+        if (files.clients().certFile().isEmpty() && !AlternativeNames.covers(own.certificate(), host)) {
             warnings.add("tls.cert_file does not name " + host + ", the host of client.advertise, so clients refuse"
                     + " new connections there; issue a certificate with that host and its present ones"
                     + " (quorate cert node ID --replace --host HOST,PRESENT_HOSTS)");
@@ -82,19 +82,7 @@ final class OwnCertificate {
                 .filter(flaw -> !now.isAfter(Certificates.endOf(flaw.certificate())))
                 .forEach(flaw -> warnings.add("tls.cert_file has a flaw that OpenSSL and tls.strict refuse: "
                         + flaw.text() + "; issue a new certificate (docs/guides/tls.md)"));
-        List<X509Certificate> ending = authorities
-                .latest(now)
-                .filter(authority -> !chain.trusted().contains(authority))
-                .filter(authority -> Certificates.endOf(authority).isBefore(now.plus(EXPIRY_NOTICE)))
-                .sorted(Comparator.comparing(Certificates::endOf).reversed())
-                .toList();
-        ending.stream()
-                .findFirst()
-                .ifPresent(authority -> warnings.add("the authority " + Certificates.nameOf(authority)
-                        + " in tls.ca_file ends at " + Certificates.endOf(authority)
-                        + (ending.size() > 1 ? ", and " + (ending.size() - 1) + " more before it" : "")
-                        + "; its users are refused from then on, so renew it,"
-                        + " or remove it once no node or user has a certificate from it"));
+        authorities.warningOfEnd("tls.ca_file", chain.trusted(), now).ifPresent(warnings::add);
         return warnings;
     }
 

@@ -5,6 +5,7 @@ import io.quorate.wire.tls.Identities;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
@@ -15,9 +16,12 @@ import javax.net.ssl.X509TrustManager;
  */
 final class PeerTrust extends X509ExtendedTrustManager {
     private final X509TrustManager authorities;
+    private final Authorities onlyForClients;
     private final String cluster;
 
-    PeerTrust(X509TrustManager authorities, String cluster) {
+    /** @param onlyForClients the authorities that issue no nodes, even if one of the {@code authorities} has issued them */
+    PeerTrust(X509TrustManager authorities, Authorities onlyForClients, String cluster) {
+        this.onlyForClients = onlyForClients;
         this.authorities = authorities;
         this.cluster = cluster;
     }
@@ -29,7 +33,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String exchange) throws CertificateException {
-        authorities.checkClientTrusted(chain, exchange);
+        authorities.checkClientTrusted(forNodes(chain), exchange);
         nodeOf(chain[0]);
     }
 
@@ -48,7 +52,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String exchange, SSLEngine engine)
             throws CertificateException {
-        authorities.checkServerTrusted(chain, exchange);
+        authorities.checkServerTrusted(forNodes(chain), exchange);
         String answered = nameOf(nodeOf(chain[0]));
         if (!answered.equals(engine.getPeerHost())) {
             throw new CertificateException("expected node " + engine.getPeerHost() + ", but the certificate is that of "
@@ -70,6 +74,12 @@ final class PeerTrust extends X509ExtendedTrustManager {
     @Override
     public X509Certificate[] getAcceptedIssuers() {
         return authorities.getAcceptedIssuers();
+    }
+
+    /** The chain must hold without the authorities of clients. */
+    private X509Certificate[] forNodes(X509Certificate[] chain) {
+        return Stream.concat(Stream.of(chain[0]), Stream.of(chain).skip(1).filter(link -> !onlyForClients.has(link)))
+                .toArray(X509Certificate[]::new);
     }
 
     private int nodeOf(X509Certificate certificate) throws CertificateException {

@@ -2,10 +2,13 @@
 package io.quorate.node.protocol.tls;
 
 import io.quorate.node.config.TlsConfig;
+import io.quorate.wire.tls.KeyPassword;
 import io.quorate.wire.tls.Pem;
 import io.quorate.wire.tls.TlsFileException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +54,7 @@ final class TlsFiles {
             if (!present.equals(loaded)) {
                 material = load.get();
                 loaded = present;
-                LOG.info("read the changed TLS files; {} is valid until {}", config.certFile(), material.expires());
+                LOG.info("read the changed TLS files; the certificate is valid until {}", material.expires());
             }
             problem = "";
         } catch (TlsFileException unusable) {
@@ -74,8 +77,13 @@ final class TlsFiles {
     }
 
     private List<ByteBuffer> contents() {
-        return Stream.of(config.certFile(), config.keyFile(), config.caFile())
-                .map(Pem::bytesOf)
+        TlsConfig.ForClients clients = config.clients();
+        Stream<Path> certificates = Stream.concat(
+                Stream.of(config.certFile(), config.keyFile(), config.caFile()),
+                Stream.of(clients.certFile(), clients.keyFile(), clients.caFile())
+                        .flatMap(Optional::stream));
+        Stream<Path> passwords = Stream.concat(config.passwordFile().stream(), clients.passwordFile().stream());
+        return Stream.concat(certificates.map(Pem::bytesOf), passwords.map(KeyPassword::bytesOf))
                 .map(ByteBuffer::wrap)
                 .toList();
     }

@@ -10,15 +10,15 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import io.quorate.node.config.TlsConfig;
 import io.quorate.raft.log.NodeId;
-import io.quorate.wire.tls.Pem;
 import io.quorate.wire.tls.TlsFileException;
 import io.quorate.wire.tls.Trust;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -26,13 +26,20 @@ import javax.net.ssl.SSLSessionContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** The checked content of a node's three TLS files at one moment, ready for new connections. Immutable. */
+/** The checked content of a node's TLS files at one moment, ready for new connections. Immutable. */
 public final class TlsMaterial {
     /** Tells the JDK to check a certificate as TLS 1.3 does, for no particular key exchange. */
     static final String ANY_KEY_EXCHANGE = "UNKNOWN";
 
     private final OwnCertificate own;
+    private final Optional<ServerCertificate> shownToClients;
     private final Authorities authorities;
+
+    /** The same as {@link #authorities}, unless {@code tls.client_ca_file} is set. */
+    private final Authorities ofClients;
+
+    private final Authorities onlyForClients;
+    private final PeerTrust nodes;
     private final Instant firstEndOfAuthority;
     private final X509ExtendedTrustManager trust;
     private final SslProvider provider;
@@ -43,16 +50,41 @@ public final class TlsMaterial {
 
     /** @throws TlsFileException if the other nodes would reject this node with these files */
     TlsMaterial(TlsConfig files, String cluster, NodeId self, SslProvider provider, ToleratedFlaws tolerated) {
-        this.authorities = new Authorities(Pem.certificates(files.caFile()));
+        this.authorities = new Authorities(Trust.authoritiesIn(files.caFile(), files.passwordFile()));
+        this.ofClients = files.clients()
+                .caFile()
+                .map(file -> new Authorities(
+                        Trust.authoritiesIn(file, files.clients().passwordFile())))
+                .orElse(authorities);
+        this.onlyForClients = new Authorities(
+                ofClients.all().stream().filter(one -> !authorities.has(one)).toList());
         X509ExtendedTrustManager jdk = Trust.of(List.copyOf(authorities.all()));
         this.own = new OwnCertificate(files, cluster, self, authorities, jdk);
-        this.trust = new CertificatePolicy(jdk, authorities, own.authorities(), cluster, files.strict(), tolerated);
-        this.firstEndOfAuthority = authorities.nextEnd(Instant.now());
+        this.shownToClients = files.clients().certFile().map(file -> new ServerCertificate(files));
+        this.trust = new CertificatePolicy(
+                Trust.of(List.copyOf(ofClients.all())),
+                ofClients,
+                own.authorities(),
+                cluster,
+                files.strict(),
+                tolerated);
+        this.nodes = new PeerTrust(
+                new CertificatePolicy(jdk, authorities, own.authorities(), cluster, files.strict(), tolerated),
+                onlyForClients,
+                cluster);
+        if (!onlyForClients.all().isEmpty() && !trustsPeer(own.key().chain().toArray(X509Certificate[]::new))) {
+            throw new TlsFileException(
+                    files.certFile(),
+                    "is from an authority in tls.client_ca_file, which issues no nodes; have it issued by another"
+                            + " authority, or add that one to tls.ca_file");
+        }
+        this.firstEndOfAuthority = ofClients.nextEnd(Instant.now());
         this.provider = provider;
         KeyManager key = own.key().keyManager();
-        PeerTrust nodes = new PeerTrust(trust, cluster);
+        KeyManager keyForClients =
+                shownToClients.map(ServerCertificate::key).orElse(own.key()).keyManager();
         try {
-            this.forClients = build(SslContextBuilder.forServer(key)
+            this.forClients = build(SslContextBuilder.forServer(keyForClients)
                     .trustManager(new RefusedCertificates(trust))
                     .clientAuth(ClientAuth.OPTIONAL));
             this.forPeers = build(SslContextBuilder.forServer(key)
@@ -60,7 +92,8 @@ public final class TlsMaterial {
                     .clientAuth(ClientAuth.REQUIRE));
             this.toPeers = build(SslContextBuilder.forClient().keyManager(key).trustManager(nodes));
             this.jdkContext = SSLContext.getInstance("TLS");
-            jdkContext.init(new KeyManager[] {key}, new TrustManager[] {new RefusedCertificates(trust)}, null);
+            jdkContext.init(
+                    new KeyManager[] {keyForClients}, new TrustManager[] {new RefusedCertificates(trust)}, null);
             limitResumption(jdkContext.getServerSessionContext());
         } catch (SSLException | GeneralSecurityException failure) {
             throw new TlsFileException(
@@ -81,30 +114,41 @@ public final class TlsMaterial {
         return forPeers;
     }
 
-    /** The same key and authorities for servers that do not run on Netty. */
+    /** The key and authorities of the client port, for servers that do not run on Netty. */
     public SSLContext jdkContext() {
         return jdkContext;
     }
 
-    /** The time at which the first certificate of the node's own chain expires, that of an authority included. */
+    /** The time at which the first certificate that the node shows expires, that of an authority included. */
     public Instant expires() {
-        return own.expires();
+        return shownToClients
+                .map(ServerCertificate::expires)
+                .filter(end -> end.isBefore(own.expires()))
+                .orElse(own.expires());
     }
 
     /** Whether an authority in {@code tls.ca_file} sets the time of {@link #expires}. */
     public boolean endsWithAuthority() {
-        return own.endsWithAuthority();
+        return own.endsWithAuthority() && expires().equals(own.expires());
     }
 
-    /** Returns the next time at which an authority expires. A result of {@link #trusts} may change then. */
+    /** Returns the next time at which an authority of clients expires. A result of {@link #trusts} may change then. */
     public Instant nextEndOfAuthority(Instant now) {
-        return authorities.nextEnd(now);
+        return ofClients.nextEnd(now);
     }
 
-    /** Whether a client or peer with this chain would pass the check of a handshake now. It takes milliseconds. */
+    /** Whether a client with this chain would pass the check of a handshake now. It takes milliseconds. */
     public boolean trusts(X509Certificate[] chain) {
+        return passes(trust, chain);
+    }
+
+    boolean trustsPeer(X509Certificate[] chain) {
+        return passes(nodes, chain);
+    }
+
+    private static boolean passes(X509ExtendedTrustManager check, X509Certificate[] chain) {
         try {
-            trust.checkClientTrusted(chain, ANY_KEY_EXCHANGE);
+            check.checkClientTrusted(chain, ANY_KEY_EXCHANGE);
             return true;
         } catch (CertificateException rejected) {
             return false;
@@ -119,8 +163,12 @@ public final class TlsMaterial {
         return own.key().certificate();
     }
 
-    Set<X509Certificate> authorities() {
-        return authorities.all();
+    /** Whether each client, or each peer, that the earlier files trusted is surely trusted by these too. */
+    boolean keepsTrustOf(TlsMaterial earlier, boolean clients) {
+        return clients
+                ? ofClients.all().containsAll(earlier.ofClients.all())
+                : authorities.all().containsAll(earlier.authorities.all())
+                        && earlier.onlyForClients.all().containsAll(onlyForClients.all());
     }
 
     /** Returns {@link #nextEndOfAuthority} as it was when the files were read. */
@@ -129,7 +177,10 @@ public final class TlsMaterial {
     }
 
     List<String> warnings(String host, Instant now) {
-        return own.warnings(host, now);
+        List<String> warnings = new ArrayList<>(own.warnings(host, now));
+        shownToClients.ifPresent(shown -> warnings.addAll(shown.warnings(host, now)));
+        onlyForClients.warningOfEnd("tls.client_ca_file", List.of(), now).ifPresent(warnings::add);
+        return warnings;
     }
 
     private SslContext build(SslContextBuilder builder) throws SSLException {

@@ -8,6 +8,7 @@ import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.FollowerStatus;
 import io.quorate.raft.RaftCore;
@@ -22,11 +23,13 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
  * Hands leaderships to other nodes: to each group's preferred leader while this node runs, and to any fit replica
- * before this node stops.
+ * while this node is drained or before it stops. A drained node still campaigns, because its log may be the only one
+ * that can win. It then hands the group on.
  *
  * <p>A hand-over costs the group's writers about a round trip, and a failed one costs an election timeout. So a running
  * node hands over only a small part of its groups at a time. The target must respond, have all committed entries and
@@ -85,6 +88,7 @@ public final class LeaderBalancer {
     private final DiskWatch disk;
     private final Supplier<List<Member>> members;
     private final LongSupplier changes;
+    private final Predicate<NodeId> isDrained;
     private final int electionTimeoutTicks;
     private final SortedMap<Long, Leadership> led = new TreeMap<>();
     /** Ticks since the start. */
@@ -96,7 +100,10 @@ public final class LeaderBalancer {
     /** The value of {@link #changes} when this node last led only groups that prefer it. */
     private long balancedAt = -1;
 
-    private Optional<Shutdown> shutdown = Optional.empty();
+    /** The hand-overs of all groups, while they are under way. Those before a stop stay. */
+    private Optional<Departure> departure = Optional.empty();
+
+    private boolean wasDrained;
 
     /**
      * @param members the current members on this node
@@ -108,7 +115,9 @@ public final class LeaderBalancer {
             DiskWatch disk,
             int electionTimeoutTicks,
             Supplier<List<Member>> members,
-            LongSupplier changes) {
+            LongSupplier changes,
+            Predicate<NodeId> isDrained) {
+        this.isDrained = isDrained;
         this.changes = changes;
         this.self = self;
         this.loop = loop;
@@ -120,9 +129,15 @@ public final class LeaderBalancer {
     /** Call once per tick, after the ticks of the replicas. */
     public void tick() {
         now++;
-        if (shutdown.isEmpty() && now >= nextCheck) {
+        boolean drained = isDrained.test(self);
+        if (departure.isEmpty() && (now >= nextCheck || drained && !wasDrained)) {
             nextCheck = now + (long) PAUSE_TIMEOUTS * electionTimeoutTicks;
-            balance();
+            wasDrained = drained;
+            if (drained) {
+                depart(false, () -> departure = Optional.empty());
+            } else {
+                balance();
+            }
         }
     }
 
@@ -134,12 +149,21 @@ public final class LeaderBalancer {
      * missing. That work would delay writers that have just been redirected.
      */
     public void leave(Runnable onLeft) {
-        shutdown = Optional.of(new Shutdown(onLeft));
-        shutdown.get().poll();
+        departure.ifPresent(drain -> drain.timer.cancel());
+        depart(true, onLeft);
     }
 
-    /** The hand-overs of a node that stops. */
-    private final class Shutdown {
+    private void depart(boolean stops, Runnable onLeft) {
+        Departure begun = new Departure(stops, onLeft);
+        departure = Optional.of(begun);
+        begun.poll();
+    }
+
+    /** The hand-overs of a node that stops or is drained. */
+    private final class Departure {
+        /** A node that stops takes any successor. A drained one can wait for a good one, and is in no hurry. */
+        private final boolean stops;
+
         private final Runnable onLeft;
         private final long allAtOnceAt;
         /** The groups that this node leads, until their turn comes. */
@@ -157,7 +181,10 @@ public final class LeaderBalancer {
         private long waitUntil;
         private long redirectUntil;
 
-        private Shutdown(Runnable onLeft) {
+        private EventLoop.Timer timer = () -> {};
+
+        private Departure(boolean stops, Runnable onLeft) {
+            this.stops = stops;
             this.onLeft = onLeft;
             this.allAtOnceAt = now + ALL_AT_ONCE_AFTER_MILLIS / disk.tickMillis();
             this.waitUntil = now + (long) TAKEOVER_TIMEOUTS * electionTimeoutTicks;
@@ -171,8 +198,8 @@ public final class LeaderBalancer {
                 handOverWaiting();
             }
             boolean waits = !handedOver.isEmpty() ? now < waitUntil : now < redirectUntil && anyRedirectedWriters(all);
-            if (waits) {
-                loop.schedule(POLL_NANOS, this::poll);
+            if (waits && (stops || isDrained.test(self))) {
+                timer = loop.schedule(POLL_NANOS, this::poll);
             } else {
                 onLeft.run();
             }
@@ -191,7 +218,7 @@ public final class LeaderBalancer {
         }
 
         private void handOverWaiting() {
-            while (!waiting.isEmpty() && (handedOver.size() < window || now >= allAtOnceAt)) {
+            while (!waiting.isEmpty() && (handedOver.size() < window || stops && now >= allAtOnceAt)) {
                 Member member = waiting.remove();
                 if (member.leads() && (isUnderWay(member) || handOverToBest(member))) {
                     handedOver.put(member.replica().name().groupId(), member);
@@ -217,8 +244,9 @@ public final class LeaderBalancer {
             RaftCore core = member.replica().core();
             Optional<NodeId> best = core.followers().stream()
                     .filter(follower -> core.membership().voters().contains(follower.follower()) && isPresent(follower))
-                    .max(Comparator.<FollowerStatus>comparingLong(
-                                    follower -> Math.min(follower.matchIndex(), core.commitIndex()))
+                    .filter(follower -> stops || !isOnDrainedNode(follower) && isCloseBehind(core, follower))
+                    .max(Comparator.<FollowerStatus, Boolean>comparing(follower -> !isOnDrainedNode(follower))
+                            .thenComparingLong(follower -> Math.min(follower.matchIndex(), core.commitIndex()))
                             .thenComparing(follower -> -given.getOrDefault(MemberId.node(follower.follower()), 0))
                             .thenComparingLong(FollowerStatus::matchIndex))
                     .map(FollowerStatus::follower)
@@ -226,6 +254,10 @@ public final class LeaderBalancer {
             best.ifPresent(follower -> given.merge(MemberId.node(follower), 1, Integer::sum));
             return best.isPresent();
         }
+    }
+
+    private boolean isOnDrainedNode(FollowerStatus follower) {
+        return isDrained.test(MemberId.node(follower.follower()));
     }
 
     private static boolean isUnderWay(Member member) {
@@ -279,6 +311,7 @@ public final class LeaderBalancer {
     private boolean shouldMoveToPreferred(Member member, Leadership leading) {
         if (member.preferred().isEmpty()
                 || member.preferred().get().equals(self)
+                || isDrained.test(member.preferred().get())
                 || now - leading.since < (long) SETTLED_TIMEOUTS * electionTimeoutTicks
                 || now < leading.retryAt) {
             return false;
@@ -326,7 +359,7 @@ public final class LeaderBalancer {
     }
 
     /** Writers wait while the target catches up. Under load a healthy follower always lacks some of the tail. */
-    private static boolean isCloseBehind(RaftCore core, FollowerStatus follower) {
+    public static boolean isCloseBehind(RaftCore core, FollowerStatus follower) {
         return follower.matchIndex() >= Math.min(core.commitIndex(), core.tailStart() - 1);
     }
 

@@ -557,14 +557,17 @@ public final class LocalReplicas {
     /** Describes the replicas in order of group id, including those that could not be opened. */
     public List<ClusterView.GroupView> views() {
         List<ClusterView.GroupView> views = new ArrayList<>();
-        for (ReplicaSlot slot : slots.values()) {
-            if (slot.replica().isPresent()) {
-                views.add(slot.replica().get().view());
-            } else if (!slot.failure().isEmpty()) {
-                views.add(slot.failedView());
-            }
-        }
+        slots.values().forEach(slot -> slot.view().ifPresent(views::add));
         views.sort(Comparator.comparingLong(ClusterView.GroupView::groupId));
         return views;
+    }
+
+    /** Describes one replica, as {@link #views} does. */
+    public Optional<ClusterView.GroupView> view(long groupId) {
+        return Optional.ofNullable(slots.get(groupId)).flatMap(ReplicaSlot::view);
+    }
+
+    public List<Long> groupIds() {
+        return new ArrayList<>(slots.keySet());
     }
 }

@@ -81,8 +81,15 @@ final class ReplicaSlot {
         return state instanceof HostingState.Abandoned || state instanceof HostingState.Ending;
     }
 
+    /** Empty while the log is being opened or removed. */
+    Optional<ClusterView.GroupView> view() {
+        return replica()
+                .map(HostedReplica::view)
+                .or(() -> failure().isEmpty() ? Optional.empty() : Optional.of(failedView()));
+    }
+
     /** Describes a replica whose log could not be opened. */
-    ClusterView.GroupView failedView() {
+    private ClusterView.GroupView failedView() {
         List<Integer> voters = new ArrayList<>();
         for (NodeId voter : wanted.target().voters()) {
             voters.add(MemberId.node(voter).value());

@@ -12,6 +12,7 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.disk.ReadTurns;
+import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.EntryType;
@@ -19,7 +20,9 @@ import io.quorate.raft.log.LogEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -87,6 +90,11 @@ final class LogReader implements ReadSession {
     /** True if this reader has caught up, and is woken when more entries are applied. */
     private boolean waiting;
 
+    /** A read that does not follow keeps the staleness with which it began, since its end is fixed then. */
+    private OptionalLong stalenessAtBegin = OptionalLong.empty();
+
+    private EventLoop.Timer boundTimer = () -> {};
+
     LogReader(
             GuardedLoop loop,
             Executor readExecutor,
@@ -108,7 +116,8 @@ final class LogReader implements ReadSession {
     }
 
     /** Sets the start and end of the read from the current marks. Returns a refusal if the start is out of range. */
-    Optional<Refusal> begin() {
+    Optional<Refusal> begin(OptionalLong stalenessMillis) {
+        stalenessAtBegin = stalenessMillis;
         long lowWatermark = partition.lowWatermark();
         long highWatermark = partition.machine().nextOffset();
         startOffset = startOf(spec.from(), lowWatermark, highWatermark);
@@ -138,6 +147,9 @@ final class LogReader implements ReadSession {
         // The client may have cancelled the read while it waited.
         if (state == State.NEW) {
             state = State.READING;
+            if (spec.follow() && spec.freshness().isBounded()) {
+                boundTimer = loop.schedule(0, this::keepWithinBound);
+            }
             tell(() -> sink.onBegin(startOffset, endOffset));
         }
         return Optional.empty();
@@ -148,6 +160,45 @@ final class LogReader implements ReadSession {
             return at.offset();
         }
         return from instanceof ReadSpec.From.Earliest ? lowWatermark : highWatermark;
+    }
+
+    /** Renews the proof in time, and ends the read when the proof has run out. */
+    private void keepWithinBound() {
+        long boundMillis = spec.freshness().maxStalenessMillis();
+        OptionalLong staleness = stalenessMillis();
+        if (breaksBound(staleness)) {
+            refuseAsStale();
+            return;
+        }
+        long pauseMillis = Math.min(boundMillis / 8, boundMillis - staleness.orElseThrow()) + 1;
+        boundTimer = loop.schedule(TimeUnit.MILLISECONDS.toNanos(pauseMillis), this::keepWithinBound);
+        reads.renew(boundMillis);
+    }
+
+    private boolean breaksBound(OptionalLong stalenessMillis) {
+        return spec.freshness().isBounded()
+                && (stalenessMillis.isEmpty()
+                        || stalenessMillis.getAsLong() > spec.freshness().maxStalenessMillis());
+    }
+
+    private void refuseAsStale() {
+        refuse(PartitionRefusals.beyondBound(partition.name(), spec.freshness().maxStalenessMillis()));
+    }
+
+    @Override
+    public OptionalLong stalenessMillis() {
+        return spec.follow() ? reads.stalenessMillis() : stalenessAtBegin;
+    }
+
+    /** Every response checks the bound, because the timer is late after a pause of the process. */
+    private void respond(Consumer<Marks> response) {
+        Marks marks = partition.marks().withStaleness(stalenessMillis());
+        if (breaksBound(marks.stalenessMillis())) {
+            refuseAsStale();
+        } else {
+            toldHighWatermark = marks.highWatermark();
+            tell(() -> response.accept(marks));
+        }
     }
 
     boolean needsLeader() {
@@ -200,15 +251,18 @@ final class LogReader implements ReadSession {
      */
     @Override
     public Optional<Marks> marks() {
-        Marks marks = partition.marks();
-        boolean mayLag =
-                marks.leaderId() == 0 || disk.isStalled() || disk.space().isExhausted();
+        Marks marks = partition.marks().withStaleness(stalenessMillis());
+        boolean mayLag = marks.leaderId() == 0
+                || breaksBound(marks.stalenessMillis())
+                || disk.isStalled()
+                || disk.space().isExhausted();
         return state == State.READING && !mayLag ? Optional.of(marks) : Optional.empty();
     }
 
     @Override
     public void cancel() {
         state = State.ENDED;
+        boundTimer.cancel();
         reads.forget(this);
         readTurns.forget(resume);
     }
@@ -297,9 +351,7 @@ final class LogReader implements ReadSession {
             }
         }
         if (!batches.isEmpty()) {
-            Marks marks = partition.marks();
-            toldHighWatermark = marks.highWatermark();
-            tell(() -> sink.onEntries(batches, marks));
+            respond(marks -> sink.onEntries(batches, marks));
         }
         loop.execute(resume);
     }
@@ -313,17 +365,16 @@ final class LogReader implements ReadSession {
             reads.awaitMore(this);
         }
         hasRoomFor(0);
-        Marks marks = partition.marks();
-        if (marks.highWatermark() != toldHighWatermark) {
-            toldHighWatermark = marks.highWatermark();
-            tell(() -> sink.onCaughtUp(marks));
+        if (partition.machine().nextOffset() != toldHighWatermark) {
+            respond(sink::onCaughtUp);
         }
     }
 
     private void end() {
-        cancel();
-        Marks marks = partition.marks();
-        tell(() -> sink.onEnd(marks));
+        respond(marks -> {
+            cancel();
+            sink.onEnd(marks);
+        });
     }
 
     /** @param last runs at the end, whether the read succeeded or failed */

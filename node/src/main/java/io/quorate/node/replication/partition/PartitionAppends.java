@@ -3,6 +3,7 @@ package io.quorate.node.replication.partition;
 
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.AppendTrace;
 import io.quorate.node.api.Budget;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
@@ -301,6 +302,10 @@ final class PartitionAppends {
         ProposeResult result = replica.propose(new Proposal(EntryType.RECORDS, header.recordCount(), nowMillis, batch));
         if (result instanceof ProposeResult.Admitted admitted) {
             queue.addProposal(sender, listener, batch.size(), admitted.id(), admitted.baseOffset(), header);
+            AppendTrace trace = listener.sampledTrace();
+            if (trace != null) {
+                partition.trace(admitted.id().index(), trace);
+            }
             listener.onProposed(nowMillis);
         } else if (result instanceof ProposeResult.Overloaded overloaded) {
             queue.addRefusal(

@@ -2,6 +2,7 @@
 package io.quorate.node.replication.partition;
 
 import io.quorate.node.api.FoundOffset;
+import io.quorate.node.api.Freshness;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSession;
@@ -10,27 +11,38 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.SessionRefusals;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.LeaderLocator;
-import io.quorate.node.replication.replica.ReadBarrier;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.GuardedLoop;
+import io.quorate.wire.session.SessionToken.Seen;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts the reads of a partition once this replica can serve their consistency. It then wakes each {@link LogReader}
+ * Starts the reads of a partition once this replica is as fresh as they ask. It then wakes each {@link LogReader}
  * when there are new entries, and refuses it when the replica cannot serve it any more. Event loop only.
  */
 final class PartitionReads {
+    /**
+     * The state that this replica must have reached before it answers a request.
+     *
+     * @param seen empty if the session token leaves this partition out, so that only the leader knows what is enough
+     * @param arrivedNanos the bound counts back from this time
+     */
+    private record Demand(
+            ReadConsistency consistency, Optional<Seen> seen, long fromOffset, long boundMillis, long arrivedNanos) {}
+
     private final GuardedLoop loop;
     private final Executor readExecutor;
     private final ReadTurns readTurns;
@@ -40,6 +52,7 @@ final class PartitionReads {
     private final PartitionReplica partition;
     private final GroupName name;
     private final Replica replica;
+    private final Confirmations confirmations;
     private final Set<LogReader> readers = new LinkedHashSet<>();
 
     private List<LogReader> waitingReaders = new ArrayList<>();
@@ -64,25 +77,28 @@ final class PartitionReads {
         this.partition = partition;
         this.name = partition.name();
         this.replica = partition.replica();
+        this.confirmations = new Confirmations(loop.clock(), replica);
     }
 
-    void tail(ReadConsistency consistency, Consumer<Result<Marks>> answer) {
+    void tail(Freshness freshness, Consumer<Result<Marks>> answer) {
+        Demand demand = demand(freshness, 0, freshness.maxStalenessMillis());
         begin(
-                consistency,
-                () -> answer.accept(new Result.Ok<>(partition.marks())),
+                demand,
+                () -> answer.accept(new Result.Ok<>(partition.marks().withStaleness(stalenessFor(demand)))),
                 refusal -> answer.accept(new Result.Refused<>(refusal)));
     }
 
-    void findOffset(long appendTimeMillis, ReadConsistency consistency, Consumer<Result<FoundOffset>> answer) {
+    void findOffset(long appendTimeMillis, Freshness freshness, Consumer<Result<FoundOffset>> answer) {
+        Demand demand = demand(freshness, 0, freshness.maxStalenessMillis());
         begin(
-                consistency,
-                () -> lookup.find(appendTimeMillis, answer),
+                demand,
+                () -> lookup.find(appendTimeMillis, stalenessFor(demand), answer),
                 refusal -> answer.accept(new Result.Refused<>(refusal)));
     }
 
     void findRecord(RecordSearch search, Consumer<Result<Optional<RecordSearch.Match>>> answer) {
         begin(
-                ReadConsistency.LEADER,
+                demand(Freshness.of(ReadConsistency.LEADER), 0, 0),
                 () -> {
                     if (records == null) {
                         records = new RecordLookup(readExecutor, readTurns, partition);
@@ -92,61 +108,124 @@ final class PartitionReads {
                 refusal -> answer.accept(new Result.Refused<>(refusal)));
     }
 
-    /** Runs {@code read} once this replica can serve the consistency, or gives {@code otherwise} the refusal. */
-    private void begin(ReadConsistency consistency, Runnable read, Consumer<Refusal> otherwise) {
-        Optional<Refusal> refusal = whyNotReadable(consistency);
+    /** Runs {@code read} once this replica meets the demand, or gives {@code otherwise} the refusal. */
+    private void begin(Demand demand, Runnable read, Consumer<Refusal> otherwise) {
+        Optional<Refusal> refusal = whyNotReadable(demand.consistency());
         if (refusal.isPresent()) {
             otherwise.accept(refusal.get());
-        } else if (consistency.isLinearizable()) {
-            whenLinearizable(consistency, read, otherwise);
-        } else {
+        } else if (answersAtOnce(demand)) {
             read.run();
+        } else {
+            whenConfirmed(demand, read, otherwise);
         }
     }
 
     /**
-     * Starts a read. A linearizable read first waits until this replica has applied all entries that were acknowledged
-     * before it. It needs no further check after that: every delivered entry is committed, and only the high-water mark
-     * can be out of date. A read that needs the leader ends with the leadership.
+     * Starts a read, which may first have to wait until this replica has applied all entries that were acknowledged
+     * before it. After that every delivered entry is committed, and only the high-water mark can be out of date. A read
+     * that needs the leader ends with the leadership.
      */
     Result<ReadSession> read(ReadSpec spec, ReadSink sink) {
-        ReadConsistency consistency = spec.consistency();
-        Optional<Refusal> refusal = whyNotReadable(consistency);
+        long boundMillis = spec.freshness().maxStalenessMillis();
+        Demand demand = demand(
+                spec.freshness(),
+                spec.from() instanceof ReadSpec.From.Offset at ? at.offset() : 0,
+                // A read that follows needs the other half for its next confirmation.
+                spec.follow() ? boundMillis / 2 : boundMillis);
+        Optional<Refusal> refusal = whyNotReadable(demand.consistency());
         LogReader reader = new LogReader(loop, readExecutor, readTurns, disk, partition, this, spec, sink);
-        if (refusal.isEmpty() && !consistency.isLinearizable()) {
-            refusal = reader.begin();
+        boolean atOnce = refusal.isEmpty() && answersAtOnce(demand);
+        if (atOnce) {
+            refusal = reader.begin(stalenessFor(demand));
         }
         if (refusal.isPresent()) {
             return new Result.Refused<>(refusal.get());
         }
         readers.add(reader);
-        if (consistency.isLinearizable()) {
-            whenLinearizable(
-                    consistency,
-                    () -> reader.begin().ifPresentOrElse(reader::refuse, () -> loop.execute(reader::resume)),
-                    reader::refuse);
-        } else {
+        if (atOnce) {
             loop.execute(reader::resume);
+        } else {
+            whenConfirmed(
+                    demand,
+                    () -> reader.begin(stalenessFor(demand))
+                            .ifPresentOrElse(reader::refuse, () -> loop.execute(reader::resume)),
+                    reader::refuse);
         }
         return new Result.Ok<>(reader);
     }
 
-    /** Only if {@link #whyNotReadable} is empty. */
-    private void whenLinearizable(ReadConsistency consistency, Runnable read, Consumer<Refusal> otherwise) {
-        replica.awaitLinearizable(new ReadBarrier.Reader() {
-            @Override
-            public void onSafe() {
-                whyUnfit().ifPresentOrElse(otherwise, read);
-            }
+    private Demand demand(Freshness freshness, long fromOffset, long boundMillis) {
+        return new Demand(
+                freshness.consistency(),
+                freshness.session().seen(name.groupId()),
+                fromOffset,
+                boundMillis,
+                loop.clock().nanoTime());
+    }
 
-            @Override
-            public void onUnsafe() {
-                otherwise.accept(
-                        consistency.needsLeader()
-                                ? partition.whyNotLeading().orElseGet(() -> PartitionRefusals.readOvertaken(name))
-                                : whyNoReadIndex());
+    private OptionalLong stalenessFor(Demand demand) {
+        return confirmations.stalenessMillis(demand.arrivedNanos());
+    }
+
+    /** Returns how far this replica may be behind now. */
+    OptionalLong stalenessMillis() {
+        return confirmations.stalenessMillis(loop.clock().nanoTime());
+    }
+
+    /** See {@link Confirmations#renew}. */
+    void renew(long boundMillis) {
+        if (whyUnfit().isEmpty()) {
+            confirmations.renew(boundMillis);
+        }
+    }
+
+    private boolean answersAtOnce(Demand demand) {
+        boolean met = isMet(demand);
+        if (met && demand.consistency() == ReadConsistency.BOUNDED) {
+            renew(demand.boundMillis());
+        }
+        return met;
+    }
+
+    /** Whether this replica may answer from its present state, without a word from another node. */
+    private boolean isMet(Demand demand) {
+        return switch (demand.consistency()) {
+            case LEADER, LINEARIZABLE_ANY_REPLICA -> false;
+            case LOCAL, UNCONFIRMED_LEADER -> true;
+            case SESSION -> coversSession(demand);
+            case BOUNDED ->
+                coversSession(demand) && confirmations.isWithin(demand.boundMillis(), demand.arrivedNanos());
+        };
+    }
+
+    /** The start offset counts too: a replica that merely lags must not say that the offset does not exist. */
+    private boolean coversSession(Demand demand) {
+        return demand.seen()
+                .filter(seen -> partition.lowWatermark() >= seen.lowWatermark()
+                        && partition.machine().nextOffset() >= Math.max(seen.highWatermark(), demand.fromOffset()))
+                .isPresent();
+    }
+
+    /** Only if {@link #whyNotReadable} is empty. */
+    private void whenConfirmed(Demand demand, Runnable read, Consumer<Refusal> otherwise) {
+        confirmations.ask(() -> whyUnfit().or(() -> whyNeverMet(demand)).ifPresentOrElse(otherwise, read), () -> {
+            if (demand.consistency().needsLeader()) {
+                otherwise.accept(partition.whyNotLeading().orElseGet(() -> PartitionRefusals.readOvertaken(name)));
+            } else if (whyUnfit().isEmpty() && isMet(demand)) {
+                // The entries have come, although the leader has not answered.
+                read.run();
+            } else {
+                otherwise.accept(whyNoReadIndex());
             }
         });
+    }
+
+    /** A confirmed replica has everything that was committed before the request, so the session has seen too much. */
+    private Optional<Refusal> whyNeverMet(Demand demand) {
+        long end = partition.machine().nextOffset();
+        return demand.seen()
+                .filter(seen -> seen.highWatermark() > end)
+                .map(seen -> SessionRefusals.beyondEnd(name.label(), seen.highWatermark(), end));
     }
 
     private Refusal whyNoReadIndex() {
@@ -204,6 +283,7 @@ final class PartitionReads {
         List.copyOf(readers).forEach(reader -> reader.refuse(refusal));
         refuseSearches(refusal);
         records = null;
+        confirmations.forget();
     }
 
     /** Refuses the reads that only the leader may serve. */

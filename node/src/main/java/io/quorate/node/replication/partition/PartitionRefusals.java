@@ -177,8 +177,16 @@ public final class PartitionRefusals {
         return Refusal.of(
                         Reason.NO_LEADER,
                         "the replica of " + group.label()
-                                + " on this node could not confirm in time that it is up to date for a linearizable"
-                                + " read; try again, or ask another replica")
+                                + " on this node could not confirm in time that it is as fresh as the read"
+                                + " asks; try again, or ask another replica")
+                .retryAfter(NO_READ_INDEX_RETRY_MILLIS);
+    }
+
+    static Refusal beyondBound(GroupName group, long boundMillis) {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "the replica of " + group.label() + " on this node cannot prove any more that it is at most "
+                                + boundMillis + " ms behind; go on at another replica, or allow more")
                 .retryAfter(NO_READ_INDEX_RETRY_MILLIS);
     }
 

@@ -2,11 +2,12 @@
 package io.quorate.node.replication.partition;
 
 import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.AppendTrace;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.FoundOffset;
+import io.quorate.node.api.Freshness;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
-import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
@@ -37,6 +38,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A partition's replica on this node. It takes appends while it leads, and serves reads of applied entries.
@@ -60,6 +62,9 @@ public final class PartitionReplica implements ReplicaListener {
 
     private long heldFromIndex;
     private boolean stopped;
+
+    /** Null unless sampled appends are under way. */
+    private @Nullable TracedEntries traced;
 
     /**
      * Starts the replica from its log.
@@ -149,7 +154,9 @@ public final class PartitionReplica implements ReplicaListener {
                 lowWatermark(),
                 machine.nextOffset(),
                 replica.core().term(),
-                replica.core().leader().map(MemberId::node).map(NodeId::value).orElse(0));
+                replica.core().leader().map(MemberId::node).map(NodeId::value).orElse(0),
+                name.groupId(),
+                OptionalLong.empty());
     }
 
     /** Answers a client's request. A bug in it fails only this replica. */
@@ -185,6 +192,7 @@ public final class PartitionReplica implements ReplicaListener {
             return true;
         }
         replica.step(from, message);
+        reportTraced();
         return true;
     }
 
@@ -218,6 +226,7 @@ public final class PartitionReplica implements ReplicaListener {
     /** Refuses all requests under way and stops the replica. {@code onClosed} runs when the log is closed. */
     public void stop(Refusal toReaders, Runnable onClosed) {
         stopped = true;
+        abandonTraced();
         appends.abandon(PartitionRefusals.leadershipLost(name, ledTerm));
         appends.releaseHeld();
         trimmer.abandon(PartitionRefusals.leadershipLost(name, ledTerm));
@@ -257,6 +266,29 @@ public final class PartitionReplica implements ReplicaListener {
                 : leaders.elsewhere(name, replica.core().membership());
     }
 
+    // ---- traces
+
+    /** Tells the trace how far the entry gets that was just proposed. */
+    void trace(long index, AppendTrace trace) {
+        if (traced == null) {
+            traced = new TracedEntries(replica.context().loop(), replica);
+        }
+        traced.add(index, trace);
+    }
+
+    private void reportTraced() {
+        if (traced != null && !traced.report()) {
+            traced = null;
+        }
+    }
+
+    private void abandonTraced() {
+        if (traced != null) {
+            traced.abandon();
+            traced = null;
+        }
+    }
+
     // ---- trims and losses
 
     /** Permanently deletes the records below {@code offset}. Answers when the trim is committed and applied. */
@@ -273,12 +305,12 @@ public final class PartitionReplica implements ReplicaListener {
 
     // ---- reads
 
-    public void tail(ReadConsistency consistency, Consumer<Result<Marks>> answer) {
-        reads.tail(consistency, answer);
+    public void tail(Freshness freshness, Consumer<Result<Marks>> answer) {
+        reads.tail(freshness, answer);
     }
 
-    public void findOffset(long appendTimeMillis, ReadConsistency consistency, Consumer<Result<FoundOffset>> answer) {
-        reads.findOffset(appendTimeMillis, consistency, answer);
+    public void findOffset(long appendTimeMillis, Freshness freshness, Consumer<Result<FoundOffset>> answer) {
+        reads.findOffset(appendTimeMillis, freshness, answer);
     }
 
     public void findRecord(RecordSearch search, Consumer<Result<Optional<RecordSearch.Match>>> answer) {
@@ -293,7 +325,13 @@ public final class PartitionReplica implements ReplicaListener {
     // ---- events of the replica
 
     @Override
+    public void onPersisted() {
+        reportTraced();
+    }
+
+    @Override
     public void onApplied(long appliedIndex) {
+        reportTraced();
         appends.onApplied(appliedIndex, ledTerm);
         trimmer.onApplied(appliedIndex);
         reads.onApplied();
@@ -318,6 +356,7 @@ public final class PartitionReplica implements ReplicaListener {
 
     @Override
     public void onLeadershipLost(long term) {
+        abandonTraced();
         appends.abandon(PartitionRefusals.leadershipLost(name, term));
         trimmer.abandon(PartitionRefusals.leadershipLost(name, term));
         appends.redirectHeld();

@@ -28,7 +28,8 @@ final class TimeLookup {
         this.partition = partition;
     }
 
-    void find(long millis, Consumer<Result<FoundOffset>> answer) {
+    /** @param stalenessMillis that of the entries that are applied now */
+    void find(long millis, OptionalLong stalenessMillis, Consumer<Result<FoundOffset>> answer) {
         long applied = partition.replica().appliedIndex();
         long end = partition.machine().nextOffset();
         long latest = time.millis() + ClusterClock.FUTURE_MILLIS;
@@ -39,7 +40,8 @@ final class TimeLookup {
                         readExecutor,
                         log -> baseOffset(log, millis, latest, applied),
                         found -> answer.accept(new Result.Ok<>(new FoundOffset(
-                                Math.max(found.orElse(end), partition.lowWatermark()), partition.marks()))),
+                                Math.max(found.orElse(end), partition.lowWatermark()),
+                                partition.marks().withStaleness(stalenessMillis)))),
                         fault -> onFailed(fault, answer));
     }
 

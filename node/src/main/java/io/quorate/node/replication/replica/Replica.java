@@ -560,7 +560,10 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     @Override
     public void onPersisted(long sequence) {
-        runInput(() -> persists.onPersisted(sequence));
+        runInput(() -> {
+            persists.onPersisted(sequence);
+            listener.onPersisted();
+        });
     }
 
     @Override

@@ -83,12 +83,12 @@ public final class ReplicaHealth {
     }
 
     /** Whether the replica runs but cannot extend its log, because it gets entries that this release cannot read. */
-    boolean isStuck() {
+    public boolean isStuck() {
         return state == State.RUNNING && !whyStuck().isEmpty();
     }
 
     private String whyStuck() {
-        return replica.core().lastEntry().equals(stuckAt) ? stuckReason : "";
+        return !stuckReason.isEmpty() && replica.core().lastEntry().equals(stuckAt) ? stuckReason : "";
     }
 
     /** Why the replica has failed, is stuck or is in quarantine, with the progress of a repair; otherwise empty. */

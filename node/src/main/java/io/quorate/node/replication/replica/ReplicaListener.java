@@ -3,6 +3,9 @@ package io.quorate.node.replication.replica;
 
 /** Tells the owner of a replica about its progress, leadership and failure. Called on the event loop. */
 public interface ReplicaListener {
+    /** A flush has made more of the log durable. */
+    default void onPersisted() {}
+
     /** The state machine has applied one or more entries. */
     void onApplied(long appliedIndex);
 

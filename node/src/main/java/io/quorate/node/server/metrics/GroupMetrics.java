@@ -24,11 +24,11 @@ final class GroupMetrics {
     static List<MetricSnapshot> of(List<GroupGauge> groups) {
         Map<Labels, Double> members = new TreeMap<>();
         Map<Labels, Double> lag = new TreeMap<>();
-        Labels others = Labels.of("group", ViewMetrics.OTHER_TOPICS);
+        Labels others = Labels.of("group", TopicMetrics.OTHER);
         members.put(others, 0.0);
         lag.put(others, 0.0);
         Map<Labels, Double> topicLag = new TreeMap<>();
-        Labels otherTopics = others.add("topic", ViewMetrics.OTHER_TOPICS);
+        Labels otherTopics = others.add("topic", TopicMetrics.OTHER);
         topicLag.put(otherTopics, 0.0);
         int pairs = 0;
         for (GroupGauge group :
@@ -46,16 +46,14 @@ final class GroupMetrics {
             }
         }
         return List.of(
-                ViewMetrics.gauge(
-                        "quorate_groups", "Consumer groups that this node coordinates.", Map.of(Labels.EMPTY, (double)
-                                groups.size())),
-                ViewMetrics.gauge(
+                Snapshots.gauge("quorate_groups", "Consumer groups that this node coordinates.", groups.size()),
+                Snapshots.gauge(
                         "quorate_group_members", "Members of a consumer group that this node coordinates.", members),
-                ViewMetrics.gauge(
+                Snapshots.gauge(
                         "quorate_group_lag_records",
                         "Kept records that a consumer group has not committed; absent while a partition has no leader.",
                         lag),
-                ViewMetrics.gauge(
+                Snapshots.gauge(
                         "quorate_group_topic_lag_records", "The lag of a consumer group in one topic.", topicLag));
     }
 }

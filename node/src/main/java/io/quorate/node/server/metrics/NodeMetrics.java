@@ -5,14 +5,17 @@ import static java.util.Objects.requireNonNull;
 
 import io.prometheus.metrics.core.datapoints.CounterDataPoint;
 import io.prometheus.metrics.core.metrics.Counter;
+import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.quorate.logstore.Damage;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Topology;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.raft.FollowerCause;
 import io.quorate.raft.RaftEvent;
@@ -24,7 +27,10 @@ import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 
 /**
  * Keeps the counters and histograms of a node. They are updated per batch, flush or event, never per record. Labels
@@ -40,6 +46,7 @@ public final class NodeMetrics implements ReplicaObserver {
 
     private final PrometheusRegistry registry = new PrometheusRegistry();
     private final ViewMetrics gauges;
+    private final TopicMetrics topics = new TopicMetrics();
 
     private final CounterDataPoint appended;
     private final CounterDataPoint duplicates;
@@ -73,7 +80,11 @@ public final class NodeMetrics implements ReplicaObserver {
     private final Counter committedOffsets;
     private final Counter rebalances;
     private final Counter grantedPartitions;
+    private final Histogram loopDelay;
+    private final Histogram roundTrips;
     private volatile List<GroupGauge> consumerGroups = List.of();
+    private volatile LongSupplier exportedSpans = () -> 0;
+    private volatile LongSupplier droppedSpans = () -> 0;
 
     /** @param version the server's version, for the label of {@code quorate_node_info} */
     public NodeMetrics(String version) {
@@ -151,6 +162,24 @@ public final class NodeMetrics implements ReplicaObserver {
                 "Times that this node granted or revoked partitions of a consumer group.");
         grantedPartitions = counter(
                 "quorate_group_granted_partitions_total", "Partitions that got a new owner in those rebalances.");
+        loopDelay = histogram("quorate_loop_delay_seconds", "How late the event loop has run a timer.");
+        roundTrips = histogram(
+                "quorate_peer_round_trip_seconds", "Time from a question to a peer until its answer.", "peer");
+        CounterWithCallback.builder()
+                .name("quorate_trace_spans_total")
+                .help("Spans that the collector has taken, and those that were lost on the way to it.")
+                .labelNames("result")
+                .callback(report -> {
+                    report.call((double) exportedSpans.getAsLong(), "exported");
+                    report.call((double) droppedSpans.getAsLong(), "dropped");
+                })
+                .register(registry);
+    }
+
+    /** Takes the numbers of spans from these sources, which any thread may ask. */
+    public void countSpans(LongSupplier exported, LongSupplier dropped) {
+        exportedSpans = exported;
+        droppedSpans = dropped;
     }
 
     private Counter counter(String name, String help) {
@@ -171,21 +200,35 @@ public final class NodeMetrics implements ReplicaObserver {
         return counter;
     }
 
-    private Histogram histogram(String name, String help) {
+    private Histogram histogram(String name, String help, String... labels) {
         return Histogram.builder()
                 .name(name)
                 .help(help)
+                .labelNames(labels)
                 .classicOnly()
                 .classicUpperBounds(LATENCIES)
                 .withoutExemplars()
                 .register(registry);
     }
 
+    /** Brings the metrics by topic up to date, and returns the view for {@link #scrape}. Event loop only. */
+    public ClusterView prepareScrape(NodeApi node) {
+        ClusterView view = node.view();
+        Optional<Topology> topology = node.topology();
+        topics.update(
+                view.topics().stream().map(ClusterView.TopicView::name).toList(),
+                view.localGroups(),
+                groupId -> topology.map(known -> known.logBytes(groupId)).orElse(OptionalLong.empty()));
+        return view;
+    }
+
     /** Returns all counters and histograms, and the gauges for {@code view}. */
     public MetricSnapshots scrape(ClusterView view) {
         List<MetricSnapshot> all = new ArrayList<>();
         registry.scrape().forEach(all::add);
+        RuntimeMetrics.scrape().forEach(all::add);
         all.addAll(gauges.of(view));
+        all.addAll(topics.scrape());
         all.addAll(GroupMetrics.of(consumerGroups));
         return new MetricSnapshots(all);
     }
@@ -198,6 +241,7 @@ public final class NodeMetrics implements ReplicaObserver {
             appended.inc();
             appendedRecords.inc(records);
             appendedBytes.inc(sizeBytes);
+            topics.onAppended(groupId, records, sizeBytes);
             appendSeconds.observe(nanos / NANOS_PER_SECOND);
         }
     }
@@ -206,6 +250,7 @@ public final class NodeMetrics implements ReplicaObserver {
     public void onReadAnswered(long groupId, int batches, long sizeBytes) {
         readBatches.inc(batches);
         readBytes.inc(sizeBytes);
+        topics.onRead(groupId, sizeBytes);
     }
 
     @Override
@@ -250,6 +295,14 @@ public final class NodeMetrics implements ReplicaObserver {
     @Override
     public void onSnapshot(long groupId, EntryId last, Payload state) {
         takenSnapshots.inc();
+    }
+
+    void onLoopDelay(long nanos) {
+        loopDelay.observe(nanos / NANOS_PER_SECOND);
+    }
+
+    void onRoundTrip(NodeId peer, long nanos) {
+        roundTrips.labelValues(Integer.toString(peer.value())).observe(nanos / NANOS_PER_SECOND);
     }
 
     public void onDamagedFrame() {

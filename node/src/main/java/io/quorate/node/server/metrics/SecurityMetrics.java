@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server.metrics;
 
-import static io.quorate.node.server.metrics.ViewMetrics.gauge;
+import static io.quorate.node.server.metrics.Snapshots.counter;
+import static io.quorate.node.server.metrics.Snapshots.gauge;
 
-import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.quorate.node.api.ClusterView;
@@ -37,11 +37,11 @@ final class SecurityMetrics {
                                         "mode", mode, "tls_mode", ports.tlsMode(), "tls_provider", ports.tlsProvider()),
                                 1.0)),
                 gauge("quorate_exposed", "1 if this node listens beyond loopback without that protection.", exposed),
-                single(
+                gauge(
                         "quorate_security_stale",
                         "1 while this node refuses clients, because its users and rights may be out of date.",
                         security.stale() ? 1 : 0),
-                single(
+                gauge(
                         "quorate_security_revision",
                         "Changes of users, rights and quotas that this node has applied.",
                         security.revision()),
@@ -55,16 +55,16 @@ final class SecurityMetrics {
                         "gRPC connections and HTTP requests that this node has taken in plain text though it has TLS.",
                         ports.plainTextUses()),
                 counter("quorate_tls_handshakes_failed", "TLS handshakes that failed.", ports.failedHandshakes()),
-                single(
+                gauge(
                         "quorate_tls_certificate_expiry_timestamp_seconds",
                         "When this node's certificate or its authority expires; 0 without TLS.",
                         TimeUnit.MILLISECONDS.toSeconds(
                                 ports.certificateExpiresMillis().orElse(0))),
-                single(
+                gauge(
                         "quorate_tls_reload_failed",
                         "1 while changed TLS files cannot be used.",
                         ports.tlsTrouble().isEmpty() ? 0 : 1),
-                single(
+                gauge(
                         "quorate_audit_waiting_events",
                         "Audit events that this node has not stored yet.",
                         security.auditWaiting()),
@@ -72,19 +72,5 @@ final class SecurityMetrics {
                         "quorate_audit_dropped_events",
                         "Audit events that did not fit into this node's queue.",
                         security.auditDropped()));
-    }
-
-    private static MetricSnapshot single(String name, String help, long value) {
-        return gauge(name, help, Map.of(Labels.EMPTY, (double) value));
-    }
-
-    private static MetricSnapshot counter(String name, String help, long value) {
-        return CounterSnapshot.builder()
-                .name(name)
-                .help(help)
-                .dataPoint(CounterSnapshot.CounterDataPointSnapshot.builder()
-                        .value((double) value)
-                        .build())
-                .build();
     }
 }

@@ -1,29 +1,35 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server.metrics;
 
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import static io.quorate.node.server.metrics.Snapshots.gauge;
+import static java.util.stream.Collectors.toSet;
+
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.FollowerView;
 import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.NodeView;
+import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.ReplicaRole;
 import io.quorate.node.api.ClusterView.SpaceLevel;
-import io.quorate.node.cluster.metadata.TopicName;
+import io.quorate.node.api.ClusterView.Standing;
+import io.quorate.node.feature.Feature;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Computes the gauges from a node's current view of the cluster. Thread-safe. */
 final class ViewMetrics {
-    /** This many topics, the first by name, get their own label. The others share {@link #OTHER_TOPICS}. */
-    static final int MAX_TOPICS = 100;
-    /** No topic can have this name. */
-    static final String OTHER_TOPICS = "(other)";
+    /** A follower that has lagged for longer cannot stand in for another one at once. */
+    private static final long SPARE_LAG_MILLIS = 30_000;
+
+    /** A smaller group has no replica to spare even when all is well. */
+    private static final int LEAST_VOTERS_WITH_SPARE = 3;
 
     private static final double MILLIS_PER_SECOND = 1e3;
 
@@ -50,7 +56,8 @@ final class ViewMetrics {
         addPeers(all, view);
         addGroups(all, view);
         addFollowers(all, view);
-        addTopics(all, view);
+        addAdmission(all, view);
+        addPartitions(all, view);
         addDisk(all, view.disk());
         all.addAll(SecurityMetrics.of(view.security()));
         view.clock()
@@ -65,7 +72,7 @@ final class ViewMetrics {
         Map<Labels, Double> up = new TreeMap<>();
         for (NodeView node : view.nodes()) {
             if (node.nodeId() != view.nodeId()) {
-                up.put(ofNode(node.nodeId()), node.up() ? 1.0 : 0.0);
+                up.put(ofPeer(node.nodeId()), node.up() ? 1.0 : 0.0);
             }
         }
         if (!up.isEmpty()) {
@@ -95,7 +102,7 @@ final class ViewMetrics {
         Map<Labels, Double> seconds = new TreeMap<>();
         for (GroupView group : groups(view)) {
             for (FollowerView follower : group.followers()) {
-                Labels labels = ofNode(follower.nodeId());
+                Labels labels = ofPeer(follower.nodeId());
                 entries.merge(labels, (double) follower.lagEntries(), Math::max);
                 seconds.merge(labels, follower.laggingMillis().orElse(0) / MILLIS_PER_SECOND, Math::max);
             }
@@ -112,27 +119,59 @@ final class ViewMetrics {
         }
     }
 
-    private static void addTopics(List<MetricSnapshot> all, ClusterView view) {
-        Map<Labels, Double> led = new TreeMap<>();
-        Map<Labels, Double> next = new TreeMap<>();
-        List<String> named = view.topics().stream()
-                .map(ClusterView.TopicView::name)
-                .limit(MAX_TOPICS)
+    private static void addAdmission(List<MetricSnapshot> all, ClusterView view) {
+        boolean admitted = view.clock().isPresent();
+        all.add(gauge("quorate_admitted", "1 while this node takes part in the cluster.", admitted ? 1 : 0));
+        all.add(gauge(
+                "quorate_feature_level_supported",
+                "The highest feature level that this node's release knows.",
+                Feature.HIGHEST_LEVEL));
+        if (admitted) {
+            all.add(gauge("quorate_feature_level", "The feature level that the cluster uses.", view.featureLevel()));
+        }
+    }
+
+    private static void addPartitions(List<MetricSnapshot> all, ClusterView view) {
+        List<PartitionView> partitions = Stream.concat(view.topics().stream(), view.internalTopics().stream())
+                .flatMap(topic -> topic.partitions().stream())
                 .toList();
-        for (GroupView group : view.localGroups()) {
-            if (group.role() == ReplicaRole.LEADER && !TopicName.isInternal(group.topic())) {
-                String topic = named.contains(group.topic()) ? group.topic() : OTHER_TOPICS;
-                led.merge(Labels.of("topic", topic), 1.0, Double::sum);
-                next.merge(Labels.of("topic", topic), (double) group.highWatermark(), Double::sum);
+        Set<Integer> working = view.nodes().stream()
+                .filter(node -> node.up() && node.standing() != Standing.LOST)
+                .map(NodeView::nodeId)
+                .collect(toSet());
+        all.add(gauge(
+                "quorate_registry_leader_id",
+                "The node that leads the registry, as far as this node knows; 0 if it knows none.",
+                view.metadata().leaderId()));
+        all.add(gauge("quorate_partitions", "Partitions in the cluster, internal ones included.", partitions.size()));
+        all.add(gauge(
+                "quorate_partitions_without_leader",
+                "Partitions in the cluster of which this node knows no leader.",
+                partitions.stream()
+                        .filter(partition -> partition.leaderId() == 0)
+                        .count()));
+        all.add(gauge(
+                "quorate_partitions_without_spare",
+                "Partitions that this node leads, the registry included, and that one more failure would stop.",
+                groups(view).stream()
+                        .filter(group -> lacksSpare(group, working))
+                        .count()));
+    }
+
+    private static boolean lacksSpare(GroupView group, Set<Integer> workingNodes) {
+        int voters = group.voters().size();
+        if (group.role() != ReplicaRole.LEADER || voters < LEAST_VOTERS_WITH_SPARE) {
+            return false;
+        }
+        int sound = group.voters().contains(group.leaderId()) ? 1 : 0;
+        for (FollowerView follower : group.followers()) {
+            if (group.voters().contains(follower.nodeId())
+                    && workingNodes.contains(follower.nodeId())
+                    && follower.laggingMillis().orElse(0) <= SPARE_LAG_MILLIS) {
+                sound++;
             }
         }
-        if (!led.isEmpty()) {
-            all.add(gauge("quorate_topic_partitions_led", "Partitions of a topic that this node leads.", led));
-            all.add(gauge(
-                    "quorate_topic_high_watermarks",
-                    "Sum of the high-water marks of the partitions of a topic that this node leads.",
-                    next));
-        }
+        return sound <= voters / 2 + 1;
     }
 
     private static void addDisk(List<MetricSnapshot> all, ClusterView.DiskView disk) {
@@ -162,18 +201,12 @@ final class ViewMetrics {
         return groups;
     }
 
-    private static Labels ofNode(int node) {
-        return Labels.of("node", Integer.toString(node));
+    /** Both labels name the peer. Many scrapers have a label "node" of their own, and then rename this one. */
+    private static Labels ofPeer(int node) {
+        return Labels.of("node", Integer.toString(node), "peer", Integer.toString(node));
     }
 
     private static Labels ofRole(ReplicaRole role) {
         return Labels.of("role", role.name().toLowerCase(Locale.ROOT));
-    }
-
-    static GaugeSnapshot gauge(String name, String help, Map<Labels, Double> values) {
-        GaugeSnapshot.Builder gauge = GaugeSnapshot.builder().name(name).help(help);
-        values.forEach((labels, value) -> gauge.dataPoint(
-                GaugeDataPointSnapshot.builder().labels(labels).value(value).build()));
-        return gauge.build();
     }
 }

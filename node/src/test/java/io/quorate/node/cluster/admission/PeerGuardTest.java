@@ -108,6 +108,7 @@ class PeerGuardTest {
                         0,
                         Optional.empty(),
                         new PeerMessage.Lineage(Optional.of(now), List.of(earlier), PeerMessage.Origin.ORIGINAL),
+                        "",
                         ""));
     }
 
@@ -381,6 +382,7 @@ class PeerGuardTest {
                         0,
                         Optional.empty(),
                         new PeerMessage.Lineage(Optional.empty(), List.of(), PeerMessage.Origin.COPY),
+                        "",
                         ""));
         diskWrites();
 

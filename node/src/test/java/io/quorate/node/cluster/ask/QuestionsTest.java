@@ -12,6 +12,7 @@ import com.google.protobuf.Int64Value;
 import com.google.protobuf.StringValue;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.protocol.rpc.GrpcServers;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
 import java.time.Duration;
@@ -105,6 +106,25 @@ class QuestionsTest {
         asker.questions.deliver(PEER, other.sent.remove());
 
         assertTrue(answers.get(0).isRefusedAs(Reason.FEATURE_NOT_ENABLED));
+    }
+
+    @ParameterizedTest(name = "{0} bytes more than a frame: refused {1}")
+    @CsvSource({"-100, false", "0, true"})
+    @DisplayName("is refused if its answer is larger than a frame, which would end the link")
+    void largeAnswer(int excess, boolean refused) {
+        ProtobufKind<Int64Value, StringValue> text =
+                new ProtobufKind<>(1_001, Int64Value.parser(), StringValue.parser());
+        text.register(
+                other.questions,
+                (length, answer) ->
+                        answer.accept(new Result.Ok<>(StringValue.of("x".repeat((int) length.getValue())))));
+        List<Result<StringValue>> answers =
+                asker.ask(text.question(Int64Value.of(GrpcServers.MAX_PEER_FRAME_BYTES + excess)));
+
+        other.questions.deliver(PEER, asker.sent.remove());
+        asker.questions.deliver(PEER, other.sent.remove());
+
+        assertEquals(refused, answers.get(0).isRefusedAs(Reason.LIMIT_REACHED));
     }
 
     @ParameterizedTest(name = "\"{0}\"")

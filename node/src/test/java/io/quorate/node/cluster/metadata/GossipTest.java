@@ -25,7 +25,7 @@ class GossipTest {
             new QueuedLoop(),
             new Recording(),
             () -> List.of(PEER),
-            () -> new Gossip.Self("a:1", "a:2", "", 1, OptionalInt.of(0), PeerMessage.Lineage.NONE),
+            () -> new Gossip.Self("a:1", "a:2", "", "", 1, OptionalInt.of(0), PeerMessage.Lineage.NONE),
             () -> false,
             () -> false,
             () -> new ClockReading(1, 1));

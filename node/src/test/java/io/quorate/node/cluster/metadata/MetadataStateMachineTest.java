@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
@@ -59,15 +60,21 @@ class MetadataStateMachineTest {
         registry.apply(new LogEntry(new EntryId(1, index), EntryType.COMMAND, 0, 0, 0, payload));
     }
 
+    private static ClusterChange.RestartStep restartStep(long sequence, ClusterChange.RestartStep.Action action) {
+        return new ClusterChange.RestartStep("ann", sequence, action, 2, List.of(1));
+    }
+
     static List<Change> changes() {
         return List.of(
-                new Change.RegisterNode(new NodeId(3), "host:7402", -5, "host:7502", "host:9092"),
+                new Change.RegisterNode(new NodeId(3), "host:7402", -5, "host:7502", "host:9092", "eu-1a"),
                 new Change.AddNode(new NodeId(4), "host:7503"),
                 once("k", new Change.AddNode(new NodeId(4), "host:7503")),
                 new Change.Access(new AccessChange.DeleteUser("ada")),
                 new Change.AdmitNode(new NodeId(4), -6),
                 new Change.ChangeNodeState(new NodeId(4), NodeRecord.State.LEAVING),
                 new Change.MovePartition(1, List.of(new NodeId(3), new NodeId(1)), 2),
+                new Change.DrainNode(new ClusterChange.DrainNode(2, true), 5),
+                new Change.RestartStep(restartStep(1, ClusterChange.RestartStep.Action.PAUSE), 5),
                 new Change.SettlePartition(1, 3),
                 new Change.AlterSettings(Map.of("num.partitions", "6", "later", "")),
                 new Change.RaiseFeatureLevel(Feature.HIGHEST_LEVEL),
@@ -232,6 +239,22 @@ class MetadataStateMachineTest {
     }
 
     @Test
+    @DisplayName("remembers from which numbers of partitions a topic has grown at feature level 2, also after a move")
+    void earlierPartitionCounts() {
+        create("a", 1);
+        apply(new Change.AlterTopic("a", 0, TopicSettings.Change.NONE, 1, placements(1), 0));
+        apply(new Change.RaiseFeatureLevel(Feature.PARTITION_COUNTS.level()));
+        apply(new Change.AlterTopic("a", 0, TopicSettings.Change.NONE, 2, placements(3), 0));
+        apply(new Change.AlterTopic("a", 0, TopicSettings.Change.NONE, 2, placements(3), 0));
+        apply(new Change.AlterTopic("a", 0, TopicSettings.Change.NONE, 5, placements(1), 0));
+        apply(new Change.MovePartition(1, List.of(new NodeId(3), new NodeId(2), new NodeId(1)), 0));
+
+        assertEquals(
+                List.of(2, 5),
+                restored(registry.freeze().encode()).topic("a").orElseThrow().earlierPartitionCounts());
+    }
+
+    @Test
     @DisplayName("counts a move that only adds replicas as under way until it is settled, also after a snapshot")
     void onlyAdds() {
         apply(new Change.RaiseFeatureLevel(Feature.REPLICA_COUNT.level()));
@@ -261,7 +284,7 @@ class MetadataStateMachineTest {
     @Test
     @DisplayName("has the same state after restoring a snapshot as after applying the log")
     void snapshot() {
-        apply(new Change.RegisterNode(new NodeId(3), "host:7402", -5, "host:7502", "host:9092"));
+        apply(new Change.RegisterNode(new NodeId(3), "host:7402", -5, "host:7502", "host:9092", "eu-1a"));
         apply(new Change.AddNode(new NodeId(9), "host:7509"));
         apply(new Change.CreateTopic("gone", 3, TopicSettings.DEFAULT, placements(2)));
         apply(new Change.CreateTopic(
@@ -282,6 +305,23 @@ class MetadataStateMachineTest {
         assertEquals(3, other.partitions());
         assertEquals(List.of(1L, 2L), other.deletedAmong(List.of(0L, 1L, 2L, 3L, 5L, 6L)));
         assertEquals(registry.freeze().encode(), other.freeze().encode());
+    }
+
+    @Test
+    @DisplayName("keeps drains and a rolling restart in a snapshot, and forgets the drain of a removed node")
+    void maintenance() {
+        apply(new Change.AddNode(new NodeId(9), "host:7509"));
+        apply(new Change.DrainNode(new ClusterChange.DrainNode(9, false), 5));
+        apply(new Change.RestartStep(restartStep(1, ClusterChange.RestartStep.Action.BEGIN), 5));
+        apply(new Change.RestartStep(restartStep(2, ClusterChange.RestartStep.Action.CONTINUE), 6));
+
+        assertEquals(List.of(9), registry.maintenance().drained());
+        assertEquals(2, registry.maintenance().restart().orElseThrow().node());
+        assertEquals(
+                registry.maintenance(), restored(registry.freeze().encode()).maintenance());
+
+        apply(new Change.ChangeNodeState(new NodeId(9), NodeRecord.State.REMOVED));
+        assertEquals(List.of(), registry.maintenance().drained());
     }
 
     @Test

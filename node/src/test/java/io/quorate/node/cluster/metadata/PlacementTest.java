@@ -4,11 +4,13 @@ package io.quorate.node.cluster.metadata;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.cluster.zone.Zones;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
@@ -39,7 +41,7 @@ class PlacementTest {
     void even(int nodeCount, int partitions, int copies) {
         List<NodeId> nodes = nodes(nodeCount);
 
-        List<List<NodeId>> placed = new Placement(nodes, List.of()).place(partitions, copies);
+        List<List<NodeId>> placed = new Placement(nodes, Zones.NONE, List.of()).place(partitions, copies, "");
 
         assertEquals(partitions, placed.size());
         placed.forEach(replicas -> assertEquals(copies, new HashSet<>(replicas).size()));
@@ -52,10 +54,10 @@ class PlacementTest {
     @DisplayName("a rebalancing spreads 12,000 partitions of three nodes evenly over nine")
     void rebalancesMany() {
         List<TopicState.PartitionState> partitions = new ArrayList<>();
-        List<List<NodeId>> places = new Placement(nodes(3), List.of()).place(12_000, 3);
+        List<List<NodeId>> places = new Placement(nodes(3), Zones.NONE, List.of()).place(12_000, 3, "");
         places.forEach(place -> partitions.add(new TopicState.PartitionState(partitions.size(), place)));
 
-        new Balance(nodes(9), partitions)
+        new Balance(nodes(9), partitions, Zones.NONE, Map.of())
                 .plan()
                 .forEach(move -> places.set((int) move.partition().groupId(), move.to()));
 
@@ -70,7 +72,7 @@ class PlacementTest {
     void fillsUp() {
         List<List<NodeId>> existing = List.of(List.of(new NodeId(1)), List.of(new NodeId(1)), List.of(new NodeId(3)));
 
-        List<List<NodeId>> placed = new Placement(nodes(3), existing).place(3, 1);
+        List<List<NodeId>> placed = new Placement(nodes(3), Zones.NONE, existing).place(3, 1, "");
 
         assertEquals(List.of(List.of(new NodeId(2)), List.of(new NodeId(2)), List.of(new NodeId(3))), placed);
     }

@@ -57,6 +57,13 @@ class BehindProxyTest {
         }
 
         assertTrue(answer.contains("too many wrong passwords"), answer);
+        answer = "";
+        for (int guess = 0; guess < 9 && !answer.contains("too many"); guess++) {
+            answer = node.visitor(basic("shop", "another guess " + guess))
+                    .send("POST", "/v1/login", "", "Quorate-Console", "1", FORWARDED_FOR, "192.0.2.1")
+                    .body();
+        }
+        assertTrue(answer.contains("too many wrong passwords"), "the console's login shares the limit: " + answer);
         assertEquals(
                 200,
                 node.visitor(basic("shop", "the right one"))

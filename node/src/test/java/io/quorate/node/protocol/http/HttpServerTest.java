@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.protocol.http.exchange.HttpLimits;
 import io.quorate.node.testing.Await;
 import io.quorate.v1.AppendResponse;
 import java.io.IOException;

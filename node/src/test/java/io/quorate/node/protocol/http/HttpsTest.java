@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonParser;
 import io.quorate.node.protocol.http.SecuredNode.Visitor;
+import io.quorate.node.protocol.http.exchange.Page;
 import io.quorate.wire.tls.CertificateAuthority;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -36,8 +37,16 @@ class HttpsTest {
     private static final String RECORD = "{'records': [{'value': 'hello'}]}";
 
     /** Operations that show or change only the caller's own things, when they are called without fields. */
-    private static final Set<String> FOR_EVERY_USER =
-            Set.of("ListTopics", "ListGroups", "DescribeCluster", "WhoAmI", "CheckAccess", "CreateToken");
+    private static final Set<String> FOR_EVERY_USER = Set.of(
+            "ListTopics",
+            "ListGroups",
+            "ListTopicSummaries",
+            "ListPartitionSummaries",
+            "ListGroupSummaries",
+            "DescribeCluster",
+            "WhoAmI",
+            "CheckAccess",
+            "CreateToken");
 
     @TempDir
     static Path directory;
@@ -98,8 +107,9 @@ class HttpsTest {
     private record Target(String name, String method, String path) {
         /** Names things that do not exist, so that an admitted request harms no other test. */
         String outcome(Visitor visitor) throws Exception {
-            int status = visitor.send(method, path.replace("{partition}", "0").replaceAll("\\{\\w+}", "absent"), "")
-                    .statusCode();
+            int status = visitor.status(
+                    method,
+                    path.replace("{partition}", "0").replace("{nodeId}", "9").replaceAll("\\{\\w+}", "absent"));
             return status == 401 || status == 403 || status >= 500 ? Integer.toString(status) : "admitted";
         }
     }
@@ -206,6 +216,18 @@ class HttpsTest {
 
         assertTrue(dan.get(last).body().length() > 100_000);
         assertTrue(dan.get(last).body().contains("read_bytes_per_second"));
+    }
+
+    @Test
+    @DisplayName("charge a search for all that it scans, although it finds nothing")
+    void searcher() throws Exception {
+        Visitor sam = newUser("sam", "all");
+        admin.post("/v1/quotas", "{'principal': 'sam', 'readBytesPerSecond': 100}");
+        sam.post(PARTITION + "/records", RECORD.replace("hello", "x".repeat(100_000)));
+        String search = PARTITION.replace("partitions/0", "search?backwards=true&contains=absent&maxScanBytes=1");
+
+        assertTrue(sam.get(search).body().startsWith("{\"records\":[]"));
+        assertTrue(sam.get(search).body().contains("read_bytes_per_second"));
     }
 
     /** A stream has a sign of life every two seconds, so the count of lines limits the wait. */

@@ -2,10 +2,14 @@
 package io.quorate.node.protocol.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.gson.JsonParser;
 import io.quorate.node.protocol.http.json.BadInputException;
 import io.quorate.node.protocol.http.json.JsonOutput;
+import io.quorate.node.protocol.http.records.KeyedAppend;
 import io.swagger.v3.parser.OpenAPIV3Parser;
 import io.swagger.v3.parser.core.models.ParseOptions;
 import java.io.IOException;
@@ -61,6 +65,43 @@ class RoutesTest {
     }
 
     @Test
+    @DisplayName("requires the fields that every response has, and not those that may be absent")
+    void required() {
+        String description =
+                new JsonOutput().tree(OpenApi.describe("1")).toBytes().toStringUtf8();
+
+        String disk = JsonParser.parseString(description)
+                .getAsJsonObject()
+                .getAsJsonObject("components")
+                .getAsJsonObject("schemas")
+                .getAsJsonObject("Disk")
+                .get("required")
+                .toString();
+
+        assertTrue(disk.contains("\"pendingMs\"") && disk.contains("\"stalled\""), disk);
+        assertFalse(disk.contains("freeBytes"), disk);
+    }
+
+    @Test
+    @DisplayName("describes fields, constants and calls with the comments of the .proto files")
+    void comments() {
+        String description =
+                new JsonOutput().tree(OpenApi.describe("1")).toBytes().toStringUtf8();
+
+        var api = new OpenAPIV3Parser().readContents(description).getOpenAPI();
+
+        var create = api.getComponents().getSchemas().get("CreateTopicRequest");
+        assertEquals(List.of("topic"), create.getRequired());
+        assertEquals("/", api.getServers().get(0).getUrl());
+        for (String comment : List.of(
+                "It is rounded up to an odd number, and must then be at most the number of nodes.",
+                "`DURABILITY_QUORUM_FSYNC`: Flushed to the disks",
+                "Appends one batch of records: all of them or none.")) {
+            assertTrue(description.contains(comment), comment);
+        }
+    }
+
+    @Test
     @DisplayName("is listed in docs/reference/http-api.md, with the fields of each route")
     void documented() throws IOException {
         List<String> shown = Files.readAllLines(Path.of("../docs/reference/http-api.md")).stream()
@@ -84,6 +125,7 @@ class RoutesTest {
     void producerIds() {
         assertEquals(0x3a7816bf8f01cfeaL, KeyedAppend.producerIdOf("abc"));
         assertEquals(0x3a7816bf8f01cfeaL, KeyedAppend.producerIdOf("\"abc\""));
+        assertEquals(0x6fca1246687cbe24L, KeyedAppend.topicProducerIdOf("abc"));
         assertThrows(BadInputException.class, () -> KeyedAppend.producerIdOf(""));
         assertThrows(BadInputException.class, () -> KeyedAppend.producerIdOf("é"));
     }

@@ -17,6 +17,12 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.protocol.http.console.ConsoleFiles;
+import io.quorate.node.protocol.http.console.ConsoleLogin;
+import io.quorate.node.protocol.http.exchange.Backend;
+import io.quorate.node.protocol.http.exchange.HttpLimits;
+import io.quorate.node.protocol.http.exchange.HttpOptions;
+import io.quorate.node.protocol.http.exchange.HttpTls;
 import io.quorate.node.protocol.port.RefusedHandshake;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.server.NettyEventLoop;
@@ -60,7 +66,10 @@ final class ScriptedNode implements Backend, AutoCloseable {
         server = new HttpServer(
                 "scripted-io", loop, this, new HttpLimits(8, 100_000, 120_000, clientWait, leaderWait, silence));
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        port = server.open(new HttpOptions(anyPort, List.of("log.example"), List.of("https://app.example"), 8));
+        port = server.open(
+                new HttpOptions(anyPort, List.of("log.example"), List.of("https://app.example"), 8),
+                new ConsoleFiles(),
+                new ConsoleLogin(this));
         server.start();
     }
 

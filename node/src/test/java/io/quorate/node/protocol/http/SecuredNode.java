@@ -17,6 +17,7 @@ import io.quorate.wire.tls.CertifiedKey;
 import io.quorate.wire.tls.Pem;
 import io.quorate.wire.tls.Trust;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -165,6 +166,14 @@ final class SecuredNode implements AutoCloseable {
         /** @param json has single quotes in place of double ones */
         HttpResponse<String> send(String method, String path, String json, String... headers) throws Exception {
             return client.send(request(method, path, json, headers), HttpResponse.BodyHandlers.ofString());
+        }
+
+        /** Does not wait for the body, which may be a stream without an end. */
+        int status(String method, String path) throws Exception {
+            HttpResponse<InputStream> response =
+                    client.send(request(method, path, ""), HttpResponse.BodyHandlers.ofInputStream());
+            response.body().close();
+            return response.statusCode();
         }
 
         String post(String path, String json, String... headers) throws Exception {

@@ -102,6 +102,17 @@ class PeerCodecTest {
     }
 
     @Test
+    @DisplayName("refuses a status whose zone no node can have")
+    void malformedZone() {
+        NodeStatus frame = NodeStatus.newBuilder().setZone("a\nb").build();
+
+        assertEquals(
+                "zone is not 1 to 64 characters of [A-Za-z0-9._-]",
+                assertThrows(MalformedMessageException.class, () -> PeerCodec.decode(frame))
+                        .getMessage());
+    }
+
+    @Test
     @DisplayName("carries a node's status unchanged")
     void statusRoundTrip() throws Exception {
         PeerMessage.Status status = new PeerMessage.Status(
@@ -116,7 +127,8 @@ class PeerCodecTest {
                 7,
                 Optional.of(new ClockReading(1_800_000_000_000L, 1_700_000_000_000L)),
                 PeerMessage.Lineage.NONE,
-                "host:9092");
+                "host:9092",
+                "eu-1a");
 
         assertEquals(
                 status,
@@ -153,6 +165,7 @@ class PeerCodecTest {
                 1,
                 Optional.empty(),
                 new PeerMessage.Lineage(Optional.of(stamp), List.of(new Stamp(2, 9, 0)), PeerMessage.Origin.COPY),
+                "",
                 "");
         PeerMessage.Standing standing = new PeerMessage.Standing(
                 1,

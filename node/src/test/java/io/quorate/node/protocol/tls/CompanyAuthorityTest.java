@@ -25,6 +25,8 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -353,6 +355,39 @@ class CompanyAuthorityTest {
         openssl.issue("root", "root", AUTHORITY);
         openssl.bundle("authorities", "root");
         assertSays("\"CN=root\" there has another key", refusal());
+    }
+
+    @Test
+    @DisplayName("takes no node from an authority of clients, even if the root of the nodes has issued that authority")
+    void authorityOfClientsBelowRoot() {
+        openssl.issue("staff", "root", AUTHORITY);
+        openssl.issue("intruder", "staff", NODE);
+        TlsConfig.ForClients clients = new TlsConfig.ForClients(
+                Optional.empty(), Optional.empty(), Optional.of(openssl.bundle("users", "staff")), Optional.empty());
+        Supplier<TlsMaterial> separate = () -> NodeTls.load(
+                        new TlsConfig(
+                                TlsMode.REQUIRE,
+                                own,
+                                directory.resolve("node.key"),
+                                authorities,
+                                false,
+                                Optional.empty(),
+                                clients),
+                        "c",
+                        new NodeId(1))
+                .material()
+                .orElseThrow();
+
+        assertTrue(load().material().orElseThrow().trustsPeer(openssl.chain("intruder", "staff")));
+        assertFalse(separate.get().trustsPeer(openssl.chain("intruder", "staff")));
+        assertFalse(separate.get().trustsPeer(openssl.chain("intruder", "root", "staff")));
+        assertTrue(separate.get().trustsPeer(openssl.chain("node")));
+
+        openssl.issue("node", "staff", NODE);
+        openssl.bundle("own", "node", "staff");
+        assertSays(
+                "which issues no nodes",
+                assertThrows(TlsFileException.class, separate::get).getMessage());
     }
 
     private NodeTls load() {

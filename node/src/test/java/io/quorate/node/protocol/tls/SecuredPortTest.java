@@ -28,27 +28,32 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.wire.tls.CertificateAuthority;
 import io.quorate.wire.tls.CertifiedKey;
 import io.quorate.wire.tls.Pem;
+import io.quorate.wire.tls.Trust;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -314,6 +319,66 @@ class SecuredPortTest {
             // gRPC sends its settings once the connection is admitted.
             new DataInputStream(socket.getInputStream()).readByte();
             return socket.getSession();
+        }
+    }
+
+    @Test
+    @DisplayName("shows clients their own certificate, takes only users of their authorities, and follows both files")
+    void separateForClients(@TempDir Path directory) throws IOException {
+        TlsConfig files = withFilesForClients(directory);
+        tls = NodeTls.load(files, "c", new NodeId(1));
+        number = server.open(Port.forClients(tls, server.loop, server.worker, 100));
+        Path shown = files.clients().certFile().orElseThrow();
+
+        assertEquals(Pem.certificates(shown).get(0), shownToClient());
+        assertTrue(admits(OTHER.issueUser("ann")));
+        assertFalse(admits(authority.issueUser("ann")));
+
+        Iterator<HealthCheckResponse> cut = watch(certificates.connect(number, OTHER.issueUser("ann")));
+        CertifiedKey renewed = authority.validFor(Duration.ofDays(2)).issueNode(8, List.of("127.0.0.1"));
+        renewed.write(shown, files.clients().keyFile().orElseThrow());
+        Pem.write(files.clients().caFile().orElseThrow(), authority.own().chain());
+        tls.refresh(Instant.now());
+
+        assertThrows(StatusRuntimeException.class, cut::hasNext);
+        assertEquals(renewed.certificate(), shownToClient());
+        assertTrue(admits(authority.issueUser("ann")));
+        assertEquals(
+                renewed.certificate().getNotAfter().toInstant(),
+                tls.material().orElseThrow().expires());
+        assertTrue(tls.warnings("127.0.0.1:1").toString().contains("in tls.client_cert_file ends at"));
+    }
+
+    @Test
+    @DisplayName("for peers takes no node from an authority of clients")
+    void clientsIssueNoNodes(@TempDir Path directory) throws IOException {
+        tls = NodeTls.load(withFilesForClients(directory), "c", new NodeId(1));
+        number = server.open(Port.forPeers(tls, server.loop, server.worker, 100));
+
+        assertFalse(admits(OTHER.issueNode(2, List.of())));
+        assertEquals(Status.OK, ask(dial(node(2, TlsMode.REQUIRE), 1)));
+    }
+
+    /** Clients see a certificate that is not the node's own, and their authority is {@link #OTHER}. */
+    private TlsConfig withFilesForClients(Path directory) {
+        TlsConfig own = certificates.issue(1, TlsMode.REQUIRE);
+        TlsConfig shown = certificates.issue(9, TlsMode.REQUIRE);
+        Path users = directory.resolve("users.crt");
+        Pem.write(users, OTHER.own().chain());
+        TlsConfig.ForClients clients = new TlsConfig.ForClients(
+                Optional.of(shown.certFile()), Optional.of(shown.keyFile()), Optional.of(users), Optional.empty());
+        return new TlsConfig(own.mode(), own.certFile(), own.keyFile(), own.caFile(), false, Optional.empty(), clients);
+    }
+
+    private Object shownToClient() throws IOException {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, new TrustManager[] {Trust.of(authority.own().chain())}, null);
+            try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", number)) {
+                return socket.getSession().getPeerCertificates()[0];
+            }
+        } catch (GeneralSecurityException impossible) {
+            throw new AssertionError(impossible);
         }
     }
 

@@ -4,11 +4,14 @@ package io.quorate.node.cluster.coordinator.routing;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.CoordinatorReplica;
+import io.quorate.node.cluster.coordinator.GroupReports;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.replica.ReplicaContext;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** The parts of a node that serve consumer groups. They do nothing until a group is used. Event loop only. */
 public final class ConsumerGroups {
@@ -35,8 +38,25 @@ public final class ConsumerGroups {
                 node, address, settings, catalog, new Coordinators(metadata, local, questions), attempts, finder);
     }
 
+    /** Returns the partition of the internal topic that stores a group. */
+    public static int partitionOf(String group, int partitions) {
+        return Coordinators.partitionOf(group, partitions);
+    }
+
     public GroupApi api() {
         return api;
+    }
+
+    /** Returns the coordinators on this node by their partition, to be read without asking a majority. */
+    public SortedMap<Integer, GroupReports> coordinators() {
+        SortedMap<Integer, GroupReports> led = new TreeMap<>();
+        for (CoordinatorReplica replica : local.replicas()) {
+            replica.coordinator()
+                    .ifOkOrElse(
+                            found -> led.put(replica.replica().name().partition(), found.unconfirmed()),
+                            elsewhere -> {});
+        }
+        return led;
     }
 
     public void onRegistryChanged() {

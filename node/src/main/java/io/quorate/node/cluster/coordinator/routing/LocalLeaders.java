@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.coordinator.routing;
 
 import io.quorate.node.api.FoundOffset;
+import io.quorate.node.api.Freshness;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupDescription.Summary;
 import io.quorate.node.api.InternalTopic;
@@ -146,11 +147,11 @@ final class LocalLeaders {
                 found -> found.run(partition -> {
                     if (place.timeMillis() == Place.END) {
                         partition.tail(
-                                consistency,
+                                Freshness.of(consistency),
                                 tail -> answer.accept(
                                         tail.map(marks -> new FoundOffset(marks.highWatermark(), marks))));
                     } else {
-                        partition.findOffset(place.timeMillis(), consistency, answer);
+                        partition.findOffset(place.timeMillis(), Freshness.of(consistency), answer);
                     }
                 }));
     }

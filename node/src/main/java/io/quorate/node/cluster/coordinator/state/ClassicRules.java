@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator.state;
 
+import io.quorate.node.api.ClassicGroupApi;
 import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
@@ -43,7 +44,8 @@ final class ClassicRules {
         Seat seat = seatOf(group, earlier.get());
         boolean isSame =
                 known.isPresent() ? seat.protocols().equals(join.protocols()) : wantsTheSame(earlier.get(), seat, join);
-        boolean goesOn = isSame && keepsGeneration(group.round, known);
+        boolean goesOn =
+                isSame && keepsGeneration(group.round, known) && (known.isPresent() || !owesJoin(group.round, seat));
         replace(group, earlier.get(), profile, new Seat(join.protocols(), !goesOn, seat.assignment()));
         if (!goesOn) {
             rebalance(group);
@@ -71,6 +73,15 @@ final class ClassicRules {
             case STABLE ->
                 known.filter(member -> member.id().equals(round.leader())).isEmpty();
         };
+    }
+
+    /**
+     * A cooperative consumer gives up the partitions that its assignment lacks, and joins again. Only that join gets them
+     * a new owner. Its heir knows nothing of them, so the coordinator must start the rebalance.
+     */
+    private static boolean owesJoin(Round round, Seat seat) {
+        return round.protocolType().equals(ClassicGroupApi.CONSUMER)
+                && ConsumerProtocol.revokes(seat.metadataOf(round.protocol()), seat.assignment());
     }
 
     private static void add(Group group, Command.ClassicJoin join) {

@@ -68,7 +68,8 @@ record SecurityReport(
                         ports.authorityExpiresFirst()
                                 ? "has a certificate whose authority " + end
                                         + "; renew it in tls.ca_file (docs/guides/tls.md)"
-                                : "has a certificate that " + end + "; replace tls.cert_file and tls.key_file");
+                                : "has a certificate that " + end + "; replace tls.cert_file and tls.key_file"
+                                        + ", unless another warning names tls.client_cert_file");
             }
         });
         return problems;

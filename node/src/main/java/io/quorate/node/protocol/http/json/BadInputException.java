@@ -13,6 +13,12 @@ public final class BadInputException extends RuntimeException {
         this.field = shortened(field);
     }
 
+    /** The same refusal for a body of JSON lines. */
+    BadInputException inLine(int line) {
+        String problem = String.valueOf(getMessage()).substring(field.length() + 1);
+        return new BadInputException(field, "in line " + line + " " + problem);
+    }
+
     public String field() {
         return field;
     }

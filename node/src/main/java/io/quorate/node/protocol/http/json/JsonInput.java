@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.http.json;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.Message;
+import io.quorate.v1.AppendRequest;
+import io.quorate.v1.AppendTopicRequest;
+import io.quorate.v1.PlainRecord;
+import io.quorate.wire.text.JsonText;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -29,21 +31,48 @@ public final class JsonInput {
 
     private static final Pattern PLACE = Pattern.compile("line (\\d+) column (\\d+)");
 
-    private final JsonReader json;
+    /** Gson's own limit is 255, with the levels around a value. */
+    private static final int MAX_VALUE_DEPTH = 200;
+
+    /** A read adds these to a record. An append ignores them, so that the record can be posted again. */
+    private static final Set<String> ADDED_BY_READS = Set.of("offset", "appendTimeMs", "generation", "partition");
+
+    /** A read of a topic has these beside its records. An append ignores them, so that the page can be posted again. */
+    private static final Set<String> ADDED_TO_PAGES = Set.of("cursor", "remainingRecords");
+
+    private static final Set<Descriptor> APPENDS =
+            Set.of(AppendTopicRequest.getDescriptor(), AppendRequest.getDescriptor());
+
+    private final JsonText text;
+    private JsonReader json;
     private int elements;
 
+    /** The line in which {@link #json} has begun, from 1. */
+    private int firstLine = 1;
+
     private JsonInput(ByteString body) {
-        json = new JsonReader(new InputStreamReader(body.newInput(), UTF_8));
-        json.setStrictness(Strictness.STRICT);
+        if (!body.isValidUtf8()) {
+            boolean gzip = body.size() > 1 && body.byteAt(0) == 0x1f && body.byteAt(1) == (byte) 0x8b;
+            throw new BadInputException(
+                    "body",
+                    gzip
+                            ? "is compressed; an append takes that with the header Content-Encoding: gzip"
+                            : "is not UTF-8; convert it, or send bytes as valueBase64");
+        }
+        text = new JsonText(body.toStringUtf8());
+        json = strictReaderOf(text);
+    }
+
+    private static JsonReader strictReaderOf(JsonText text) {
+        JsonReader reader = new JsonReader(text);
+        reader.setStrictness(Strictness.STRICT);
+        return reader;
     }
 
     /** Reads one JSON object. An empty body counts as an empty object. */
     public static void readBody(ByteString body, Shape shape, Message.Builder message) {
         if (body.isEmpty()) {
             return;
-        }
-        if (!body.isValidUtf8()) {
-            throw new BadInputException("body", "is not UTF-8; convert it, or send bytes as valueBase64");
         }
         JsonInput input = new JsonInput(body);
         try {
@@ -64,11 +93,31 @@ public final class JsonInput {
         }
     }
 
+    /** Reads a sequence of JSON objects into a list. Empty lines are allowed, and an object may have several lines. */
+    public static void readLines(ByteString body, Shape.Field list, Message.Builder message) {
+        JsonInput input = new JsonInput(body);
+        for (int index = 0; input.text.skipSpace(); index++) {
+            String place = list.name() + "[" + index + "]";
+            input.firstLine = input.text.line();
+            input.json = strictReaderOf(input.text);
+            try {
+                input.count(place);
+                list.put(message, input.value(list, message, place));
+            } catch (BadInputException bad) {
+                throw bad.inLine(input.firstLine);
+            } catch (IOException malformed) {
+                throw new BadInputException(
+                        "body", "must have one valid JSON object in each line; the mistake is near " + input.place());
+            }
+        }
+    }
+
     /** Gson tells its place only in its description. Its column is the one behind the last character read. */
     private String place() {
         Matcher place = PLACE.matcher(json.toString());
         return place.find()
-                ? "line " + place.group(1) + ", column " + Math.max(1, Integer.parseInt(place.group(2)) - 1)
+                ? "line " + (firstLine - 1 + Integer.parseInt(place.group(1))) + ", column "
+                        + Math.max(1, Integer.parseInt(place.group(2)) - 1)
                 : "its end";
     }
 
@@ -101,9 +150,18 @@ public final class JsonInput {
         String prefix = place.isEmpty() ? "" : place + ".";
         Map<Object, String> given = new HashMap<>();
         Set<Shape.Field> nulls = new HashSet<>();
+        Set<String> ignored = new HashSet<>();
         json.beginObject();
         while (json.hasNext()) {
             String name = json.nextName();
+            if (shape.message().equals(PlainRecord.getDescriptor()) && skipsAsRead(name, prefix)) {
+                ignored.add(name);
+                continue;
+            }
+            if (ADDED_TO_PAGES.contains(name) && APPENDS.contains(shape.message())) {
+                skipScalar(name, "a string or a number");
+                continue;
+            }
             Shape.Field field = shape.field(name, prefix);
             if (json.peek() == JsonToken.NULL) {
                 json.nextNull();
@@ -120,12 +178,36 @@ public final class JsonInput {
             }
         }
         json.endObject();
+        if (ignored.contains("partition") && !ignored.contains("offset")) {
+            throw new BadInputException(
+                    prefix + "partition", "cannot be chosen here; leave it out, or post to …/partitions/N/records");
+        }
         for (Shape.Field field : nulls) {
             // Generated clients send a null value beside valueBase64.
             if (field.nullFlag() != null && !given.containsKey(field.proto())) {
                 message.setField(field.nullFlag(), true);
             }
         }
+    }
+
+    /** Skips the value of a member that a read has added to a record, and returns whether it was one. */
+    private boolean skipsAsRead(String name, String prefix) throws IOException {
+        if (name.equals("valueSizeBytes")) {
+            throw new BadInputException(
+                    prefix + name, "says that a read has cut this value; read the record without maxValueBytes");
+        }
+        if (!ADDED_BY_READS.contains(name)) {
+            return false;
+        }
+        skipScalar(prefix + name, "a whole number");
+        return true;
+    }
+
+    private void skipScalar(String place, String expected) throws IOException {
+        if (json.peek() != JsonToken.NUMBER) {
+            expect(JsonToken.STRING, place, expected);
+        }
+        json.skipValue();
     }
 
     private void list(Shape.Field field, Message.Builder message, String place) throws IOException {
@@ -158,7 +240,7 @@ public final class JsonInput {
             switch (json.peek()) {
                 case NULL -> json.nextNull();
                 case BOOLEAN -> value.put(pair, String.valueOf(json.nextBoolean()));
-                case NUMBER -> value.put(pair, json.nextString());
+                case NUMBER -> value.put(pair, number());
                 default -> value.put(pair, value(value, pair, inner));
             }
             field.put(message, pair.build());
@@ -186,14 +268,70 @@ public final class JsonInput {
                 return json.nextBoolean();
             }
             case INT, LONG -> {
-                if (json.peek() != JsonToken.NUMBER) {
-                    expect(JsonToken.STRING, place, "a whole number");
+                if (json.peek() == JsonToken.NUMBER) {
+                    return Scalars.parse(field, number(), place);
                 }
+                expect(JsonToken.STRING, place, "a whole number");
             }
-            case BYTE_STRING -> expect(JsonToken.STRING, place, "a string; to store JSON, encode it as a string");
+            case BYTE_STRING -> {
+                if (field.takesAnyJson() && json.peek() != JsonToken.STRING) {
+                    return ByteString.copyFromUtf8(asWritten(place));
+                }
+                expect(JsonToken.STRING, place, "a string");
+            }
             default -> expect(JsonToken.STRING, place, "a string");
         }
         return Scalars.parse(field, json.nextString(), place);
+    }
+
+    private String number() throws IOException {
+        json.skipValue();
+        return text.lastNumber();
+    }
+
+    /** Checks the next value, and returns its text with all spaces, escapes and digits. */
+    private String asWritten(String place) throws IOException {
+        if (json.peek() == JsonToken.NUMBER) {
+            return number();
+        }
+        if (json.peek() == JsonToken.BOOLEAN) {
+            return String.valueOf(json.nextBoolean());
+        }
+        int start = text.lastBracket();
+        int depth = 0;
+        // Gson's skipValue would let control characters in strings pass.
+        do {
+            switch (json.peek()) {
+                case BEGIN_OBJECT -> {
+                    json.beginObject();
+                    depth++;
+                }
+                case BEGIN_ARRAY -> {
+                    json.beginArray();
+                    depth++;
+                }
+                case END_OBJECT -> {
+                    json.endObject();
+                    depth--;
+                }
+                case END_ARRAY -> {
+                    json.endArray();
+                    depth--;
+                }
+                case NAME -> {
+                    var unused = json.nextName();
+                }
+                case STRING -> {
+                    var unused = json.nextString();
+                }
+                case NUMBER, BOOLEAN, NULL, END_DOCUMENT -> json.skipValue();
+            }
+            if (depth > MAX_VALUE_DEPTH) {
+                throw new BadInputException(
+                        place, "is nested deeper than " + MAX_VALUE_DEPTH + " levels; send it as a string");
+            }
+        } while (depth > 0);
+        return text.since(start);
     }
 
     private void expect(JsonToken token, String place, String expected) throws IOException {

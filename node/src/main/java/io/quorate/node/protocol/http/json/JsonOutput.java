@@ -17,6 +17,7 @@ import java.io.UncheckedIOException;
 import java.io.Writer;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Collects output in UTF-8. A JSON value never contains a line break or a control character, so a user's text cannot
@@ -47,6 +48,18 @@ public final class JsonOutput {
         return add(() -> object(new JsonWriter(text), shape, message));
     }
 
+    /** Adds one object with these members and then the message's fields. */
+    public JsonOutput message(Map<String, Object> first, Shape shape, Message message) {
+        return add(() -> {
+            JsonWriter json = new JsonWriter(text).beginObject();
+            for (Map.Entry<String, Object> member : first.entrySet()) {
+                GSON.getAdapter(Object.class).write(json.name(member.getKey()), member.getValue());
+            }
+            fields(json, shape, message);
+            json.endObject();
+        });
+    }
+
     public int sizeBytes() {
         add(text::flush);
         return bytes.size();
@@ -67,7 +80,11 @@ public final class JsonOutput {
     }
 
     private static void object(JsonWriter json, Shape shape, Message message) throws IOException {
-        json.beginObject();
+        fields(json.beginObject(), shape, message);
+        json.endObject();
+    }
+
+    private static void fields(JsonWriter json, Shape shape, Message message) throws IOException {
         for (Shape.Field field : shape.fields()) {
             Message owner = field.parent() == null ? message : (Message) message.getField(field.parent());
             FieldDescriptor proto = field.proto();
@@ -83,7 +100,6 @@ public final class JsonOutput {
                 value(json.name(field.name()), proto, value);
             }
         }
-        json.endObject();
     }
 
     private static void value(JsonWriter json, FieldDescriptor field, Object value) throws IOException {

@@ -4,6 +4,8 @@ package io.quorate.node.protocol.http.json;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.quorate.v1.PlainHeader;
+import io.quorate.v1.PlainRecord;
 import io.quorate.v1.Setting;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,6 +39,14 @@ public record Shape(Descriptor message, List<Field> fields) {
         FieldDescriptor nullFlag() {
             boolean text = proto.getType() == FieldDescriptor.Type.BYTES && !base64;
             return text ? proto.getContainingType().findFieldByName(NULL_FLAG + proto.getName()) : null;
+        }
+
+        /** Whether JSON other than a string stands for its own text. That holds for the bytes of a record to append. */
+        boolean takesAnyJson() {
+            Descriptor owner = proto.getContainingType();
+            return proto.getType() == FieldDescriptor.Type.BYTES
+                    && !base64
+                    && (owner.equals(PlainRecord.getDescriptor()) || owner.equals(PlainHeader.getDescriptor()));
         }
 
         /** Sets the field, or adds an element if it is a list. */

@@ -28,6 +28,9 @@ public record ForwardedCaller(Origin origin, Credentials.Forwarded credentials) 
     private static final Metadata.Key<String> CREDENTIAL =
             Metadata.Key.of("quorate-caller-credential", Metadata.ASCII_STRING_MARSHALLER);
 
+    private static final Metadata.Key<String> RELAYED =
+            Metadata.Key.of("quorate-caller-relayed", Metadata.ASCII_STRING_MARSHALLER);
+
     private static final Pattern FIELDS = Pattern.compile(
             "(?<address>\\S+) (?<port>\\d{1,5})"
                     + "(?: (?<user>\\S+) (?<id>\\d{1,18}) (?<kind>PASSWORD|TOKEN|CERTIFICATE) (?<credential>\\S*) (?<expires>\\p{XDigit}{1,16}))?");
@@ -35,6 +38,12 @@ public record ForwardedCaller(Origin origin, Credentials.Forwarded credentials) 
     /** The password or token stays on this node. */
     public static void handOn(Caller caller, Metadata headers) {
         write(caller.origin(), caller.handOn(), headers);
+    }
+
+    /** Hands on a caller before its first request. The other node alone checks and audits the requests. */
+    public static void relay(Caller caller, Metadata headers) {
+        handOn(caller, headers);
+        headers.put(RELAYED, "true");
     }
 
     /** Hands on one action of a caller that stays for more. */
@@ -62,8 +71,9 @@ public record ForwardedCaller(Origin origin, Credentials.Forwarded credentials) 
         Origin origin =
                 new Origin(fields.group("address"), Integer.parseInt(fields.group("port")), false, Optional.empty());
         Identity identity = fields.group("user") == null ? Stranger.WITHOUT_CREDENTIALS : loginOf(fields);
+        String credential = requireNonNullElse(headers.get(CREDENTIAL), "");
         return new ForwardedCaller(
-                origin, new Credentials.Forwarded(identity, requireNonNullElse(headers.get(CREDENTIAL), "")));
+                origin, new Credentials.Forwarded(identity, credential, headers.containsKey(RELAYED)));
     }
 
     private static Login loginOf(Matcher fields) {

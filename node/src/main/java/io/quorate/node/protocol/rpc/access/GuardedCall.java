@@ -104,6 +104,11 @@ final class GuardedCall<Q, P> extends SimpleForwardingServerCall<Q, P> implement
     }
 
     private void authorise(Q request, Action action, Runnable serve) {
+        if (caller().isHandedOn()) {
+            // The whole call is relayed, and the node that serves it decides.
+            measure(serve);
+            return;
+        }
         events.pause();
         // The arguments stay until the call ends. For a read that may take days, and no limit counts their memory.
         AuditedArguments arguments =
@@ -149,11 +154,17 @@ final class GuardedCall<Q, P> extends SimpleForwardingServerCall<Q, P> implement
 
     @Override
     public void end(Refusal refusal) {
-        StatusRuntimeException status = caller != null && caller.awaitsResults()
-                ? ErrorMapping.brokenOff(refusal)
-                : ErrorMapping.toStatus(refusal);
+        StatusRuntimeException status =
+                mayOweResults() ? ErrorMapping.brokenOff(refusal) : ErrorMapping.toStatus(refusal);
         closeOnce(status.getStatus(), requireNonNull(status.getTrailers()));
         detachService(Listener::onCancel);
+    }
+
+    /** This node does not know which batches of a relayed stream have their results. */
+    private boolean mayOweResults() {
+        return caller != null
+                && (caller.awaitsResults()
+                        || (caller.isHandedOn() && !rule.method().getType().clientSendsOneMessage()));
     }
 
     @Override

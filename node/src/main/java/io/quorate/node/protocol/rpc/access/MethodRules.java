@@ -14,14 +14,17 @@ import io.quorate.v1.AlterTopicRequest;
 import io.quorate.v1.ChangeClusterRequest;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.DescribeGroupResponse;
+import io.quorate.v1.ExplainRequest;
 import io.quorate.v1.GroupPartition;
 import io.quorate.v1.GroupServiceGrpc;
+import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.JoinRequest;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.MemberHello;
 import io.quorate.v1.OffsetCommit;
 import io.quorate.v1.ResetRequest;
 import io.quorate.v1.ResetTarget;
+import io.quorate.v1.SearchServiceGrpc;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
 import java.util.List;
@@ -33,7 +36,7 @@ import java.util.stream.Stream;
  */
 final class MethodRules {
     private static final List<MethodRule<?, ?>> ALL = Stream.of(
-                    log(), topics(), groups(), cluster(), security(), standard())
+                    log(), topics(), groups(), cluster(), inspection(), security(), standard())
             .flatMap(List::stream)
             .toList();
 
@@ -57,6 +60,7 @@ final class MethodRules {
         return List.of(
                 rule(LogServiceGrpc.getAppendMethod(), request -> Actions.append(request.getTopic())),
                 rule(LogServiceGrpc.getReadMethod(), request -> Actions.read(request.getTopic())),
+                rule(SearchServiceGrpc.getSearchMethod(), request -> Actions.search(request.getTopic())),
                 rule(LogServiceGrpc.getGetTailMethod(), request -> Actions.getTail(request.getTopic())),
                 rule(LogServiceGrpc.getFindOffsetMethod(), request -> Actions.findOffset(request.getTopic())),
                 rule(LogServiceGrpc.getTrimMethod(), request -> Actions.trim(request.getTopic())),
@@ -145,12 +149,57 @@ final class MethodRules {
 
     private static Action toChange(ChangeClusterRequest request) {
         return switch (request.getChangeCase()) {
-            case ADD_NODE, REMOVE_NODE, READMIT_NODE, REPLACE_NODE, MOVE_PARTITION, ELECT_LEADER, CHANGE_NOT_SET ->
-                Actions.CHANGE_CLUSTER;
+            case ADD_NODE,
+                    REMOVE_NODE,
+                    READMIT_NODE,
+                    REPLACE_NODE,
+                    MOVE_PARTITION,
+                    ELECT_LEADER,
+                    DRAIN_NODE,
+                    RESTART_STEP,
+                    CHANGE_NOT_SET -> Actions.CHANGE_CLUSTER;
             case ALTER_SETTINGS ->
                 Actions.alterClusterSettings(request.getAlterSettings().getDryRun());
             case REBALANCE -> request.getRebalance().getDryRun() ? Actions.PLAN_REBALANCE : Actions.CHANGE_CLUSTER;
         };
+    }
+
+    private static List<MethodRule<?, ?>> inspection() {
+        return List.of(
+                rule(InspectionServiceGrpc.getGetStatusMethod(), Actions.GET_STATUS),
+                rule(InspectionServiceGrpc.getCheckStopMethod(), Actions.CHECK_STOP),
+                rule(InspectionServiceGrpc.getExplainMethod(), MethodRules::toExplain),
+                rule(InspectionServiceGrpc.getListTopicSummariesMethod(), Actions.LIST_TOPIC_SUMMARIES),
+                rule(
+                        InspectionServiceGrpc.getListPartitionSummariesMethod(),
+                        request -> request.getTopic().isEmpty()
+                                ? Actions.LIST_PARTITION_SUMMARIES
+                                : Actions.inspectTopic("ListPartitionSummaries", request.getTopic())),
+                rule(InspectionServiceGrpc.getListGroupSummariesMethod(), Actions.LIST_GROUP_SUMMARIES),
+                rule(
+                        InspectionServiceGrpc.getListReplicasMethod(),
+                        request -> Actions.inspectTopic("ListReplicas", request.getTopic())),
+                rule(
+                        InspectionServiceGrpc.getListGenerationsMethod(),
+                        request -> Actions.inspectTopic("ListGenerations", request.getTopic())),
+                rule(
+                        InspectionServiceGrpc.getGetGroupLagMethod(),
+                        request -> Actions.inspectGroup("GetGroupLag", request.getGroup())),
+                rule(InspectionServiceGrpc.getGetNodeConfigMethod(), Actions.GET_NODE_CONFIG),
+                rule(InspectionServiceGrpc.getGetProcessReportMethod(), Actions.GET_PROCESS_REPORT),
+                rule(InspectionServiceGrpc.getListClusterEventsMethod(), Actions.LIST_CLUSTER_EVENTS),
+                rule(InspectionServiceGrpc.getWatchClusterMethod(), Actions.WATCH_CLUSTER),
+                rule(InspectionServiceGrpc.getGetHistoryMethod(), Actions.GET_HISTORY));
+    }
+
+    /** The service refuses a request that names both. */
+    private static Action toExplain(ExplainRequest request) {
+        if (!request.getGroup().isEmpty()) {
+            return Actions.inspectGroup("Explain", request.getGroup());
+        }
+        return request.getTopic().isEmpty()
+                ? Actions.EXPLAIN_CLUSTER
+                : Actions.inspectTopic("Explain", request.getTopic());
     }
 
     private static List<MethodRule<?, ?>> security() {

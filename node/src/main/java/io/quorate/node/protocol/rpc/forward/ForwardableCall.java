@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * NOT_LEADER, a {@link Hop} takes over. Event loop only.
  */
 final class ForwardableCall<Q, P> extends SimpleForwardingServerCall<Q, P> {
+    private final Metadata clientHeaders;
     private final Forwarder forwarder;
     private final Budget requestBytes;
     private final boolean alsoIfFollowing;
@@ -37,15 +38,21 @@ final class ForwardableCall<Q, P> extends SimpleForwardingServerCall<Q, P> {
 
     private Optional<Hop<Q, P>> hop = Optional.empty();
 
-    ForwardableCall(ServerCall<Q, P> call, Forwarder forwarder, Budget requestBytes, boolean alsoIfFollowing) {
+    ForwardableCall(
+            ServerCall<Q, P> call,
+            Metadata clientHeaders,
+            Forwarder forwarder,
+            Budget requestBytes,
+            boolean alsoIfFollowing) {
         super(call);
+        this.clientHeaders = clientHeaders;
         this.forwarder = forwarder;
         this.requestBytes = requestBytes;
         this.alsoIfFollowing = alsoIfFollowing;
     }
 
-    Listener<Q> start(Metadata headers, ServerCallHandler<Q, P> service) {
-        return new ClientEvents(service.startCall(this, headers));
+    Listener<Q> start(ServerCallHandler<Q, P> service) {
+        return new ClientEvents(service.startCall(this, clientHeaders));
     }
 
     /** A read that has begun here must not begin again at the leader: the client would get records twice. */
@@ -61,7 +68,7 @@ final class ForwardableCall<Q, P> extends SimpleForwardingServerCall<Q, P> {
         Q kept = request;
         request = null;
         if (notLeader.isPresent() && kept != null) {
-            hop = forwarder.hopFor(delegate(), kept, notLeader.get(), context);
+            hop = forwarder.hopFor(delegate(), kept, notLeader.get(), context, clientHeaders);
         } else if (notLeader.isPresent() && overBudget) {
             Forwarder.refuse(delegate(), Forwarder.overloaded(notLeader.get(), requestBytes, "bytes of requests"));
         } else {

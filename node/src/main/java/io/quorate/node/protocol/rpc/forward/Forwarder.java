@@ -21,6 +21,7 @@ import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.GrpcServers;
+import io.quorate.node.protocol.rpc.TraceHeader;
 import io.quorate.node.protocol.rpc.access.ForwardedCaller;
 import io.quorate.raft.log.NodeId;
 import io.quorate.wire.Forwarding;
@@ -43,7 +44,7 @@ public final class Forwarder implements ServerInterceptor {
     /** Reads have a limit of their own, so that paused readers cannot shut out writers. */
     static final int MAX_READS = 256;
 
-    static final int MAX_UNARY_CALLS = GrpcServers.MAX_PEER_CALLS_PER_CONNECTION - MAX_READS;
+    static final int MAX_UNARY_CALLS = GrpcServers.MAX_FORWARDED_CALLS - MAX_READS;
 
     private static final long OVERLOAD_RETRY_MILLIS = 100;
     private static final long NO_CONTACT_RETRY_MILLIS = 50;
@@ -75,7 +76,7 @@ public final class Forwarder implements ServerInterceptor {
             refuse(call, unknownWish(wish));
             return new ServerCall.Listener<>() {};
         }
-        return new ForwardableCall<>(call, this, requestBytes, always).start(headers, next);
+        return new ForwardableCall<>(call, headers, this, requestBytes, always).start(next);
     }
 
     /** Ends the forwarded reads, which would otherwise hold up the node's stop for its whole grace period. */
@@ -84,7 +85,8 @@ public final class Forwarder implements ServerInterceptor {
     }
 
     /** Starts the call to the leader that the refusal names. If that is impossible, it refuses the client's call. */
-    <Q, P> Optional<Hop<Q, P>> hopFor(ServerCall<Q, P> client, Q request, Refusal notLeader, Context context) {
+    <Q, P> Optional<Hop<Q, P>> hopFor(
+            ServerCall<Q, P> client, Q request, Refusal notLeader, Context context, Metadata clientHeaders) {
         NodeId leader = leaderIn(notLeader);
         Optional<Channel> channel = peers.to(leader);
         if (channel.isEmpty()) {
@@ -107,7 +109,9 @@ public final class Forwarder implements ServerInterceptor {
                 hops.remove(ended);
             });
             hops.add(hop);
-            hop.start(new Addressee(clusterId, leader));
+            Metadata headers = new Addressee(clusterId, leader).headers();
+            TraceHeader.handOn(clientHeaders.getAll(TraceHeader.KEY), headers);
+            hop.start(headers);
             return Optional.of(hop);
         } finally {
             context.detach(previous);
@@ -115,7 +119,7 @@ public final class Forwarder implements ServerInterceptor {
     }
 
     /** Passes on a request that has no gRPC client, to the leader that the refusal names. */
-    <Q, P> void ask(
+    public <Q, P> void ask(
             Grant grant, MethodDescriptor<Q, P> method, Q request, Refusal notLeader, Consumer<Result<P>> answer) {
         NodeId leader = leaderIn(notLeader);
         Optional<Channel> channel = peers.to(leader);
@@ -156,7 +160,7 @@ public final class Forwarder implements ServerInterceptor {
         call.request(1);
     }
 
-    static boolean namesLeader(Refusal refusal) {
+    public static boolean namesLeader(Refusal refusal) {
         return refusal.reason() == Reason.NOT_LEADER && refusal.metadata().containsKey("leader_id");
     }
 

@@ -60,8 +60,7 @@ final class Hop<Q, P> extends ClientCall.Listener<P> {
         this.unary = client.getMethodDescriptor().getType().serverSendsOneMessage();
     }
 
-    void start(Addressee addressee) {
-        Metadata headers = addressee.headers();
+    void start(Metadata headers) {
         ForwardedCaller.handOn(CurrentCall.caller(), headers);
         leader.start(this, headers);
         leader.sendMessage(request);
@@ -71,15 +70,15 @@ final class Hop<Q, P> extends ClientCall.Listener<P> {
 
     /** Asks the leader for the next response, if the client and this node's memory can take it. */
     void pull() {
-        if (!ended && !pulling && (unary || hasRoom())) {
+        if (!ended && !pulling && (unary || hasRoom(client, unread, this::pull))) {
             pulling = true;
             leader.request(1);
         }
     }
 
     /** Waits for its turn like a local read. It keeps no reservation, because the next record may never come. */
-    private boolean hasRoom() {
-        if (!client.isReady() || !unread.reserve(UnreadBudget.footprint(EXPECTED_RESPONSE_BYTES), this::pull)) {
+    static boolean hasRoom(ServerCall<?, ?> client, UnreadBudget.Account unread, Runnable retry) {
+        if (!client.isReady() || !unread.reserve(UnreadBudget.footprint(EXPECTED_RESPONSE_BYTES), retry)) {
             return false;
         }
         unread.cancelReservation();

@@ -9,6 +9,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.state.Usage;
+import io.quorate.node.cluster.report.GroupCodec;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.Answers;
 import io.quorate.node.protocol.rpc.CallGate;
@@ -146,7 +147,7 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
 
     @Override
     public void describeGroup(DescribeGroupRequest request, StreamObserver<DescribeGroupResponse> client) {
-        serve(client, GroupResponses::description, (groups, answer) -> groups.describe(request.getGroup(), answer));
+        serve(client, GroupCodec::description, (groups, answer) -> groups.describe(request.getGroup(), answer));
     }
 
     @Override

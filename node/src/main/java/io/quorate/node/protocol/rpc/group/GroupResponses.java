@@ -5,15 +5,11 @@ import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.GroupMembers;
 import io.quorate.node.api.GroupOffsets;
+import io.quorate.node.cluster.report.GroupCodec;
 import io.quorate.v1.AssignedPartition;
 import io.quorate.v1.CommitResponse;
-import io.quorate.v1.ConsumerGroup;
-import io.quorate.v1.ConsumerGroupKind;
-import io.quorate.v1.ConsumerGroupState;
-import io.quorate.v1.DescribeGroupResponse;
 import io.quorate.v1.FindCoordinatorResponse;
 import io.quorate.v1.GetOffsetsResponse;
-import io.quorate.v1.GroupPartition;
 import io.quorate.v1.Handover;
 import io.quorate.v1.JoinResponse;
 import io.quorate.v1.ListGroupsResponse;
@@ -65,74 +61,20 @@ final class GroupResponses {
     static GetOffsetsResponse offsets(GroupOffsets offsets) {
         return GetOffsetsResponse.newBuilder()
                 .setGeneration(offsets.generation())
-                .addAllPartitions(positions(offsets.partitions()))
+                .addAllPartitions(GroupCodec.positions(offsets.partitions()))
                 .build();
     }
 
     static ResetResponse reset(GroupOffsets offsets) {
         return ResetResponse.newBuilder()
                 .setGeneration(offsets.generation())
-                .addAllPartitions(positions(offsets.partitions()))
+                .addAllPartitions(GroupCodec.positions(offsets.partitions()))
                 .build();
-    }
-
-    static DescribeGroupResponse description(GroupDescription group) {
-        DescribeGroupResponse.Builder response = DescribeGroupResponse.newBuilder()
-                .setGroup(summary(group.summary()))
-                .addAllPartitions(positions(group.partitions()))
-                .setExpireTimeMs(group.expireTimeMillis())
-                .setNowMs(group.nowMillis())
-                .setTrouble(group.trouble());
-        for (GroupDescription.MemberView member : group.members()) {
-            response.addMembersBuilder()
-                    .setMemberId(member.memberId())
-                    .setInstanceId(member.instanceId())
-                    .setClient(member.client())
-                    .addAllTopics(member.topics())
-                    .setSessionTimeoutMs(member.sessionMillis())
-                    .setSilentMs(member.silentMillis())
-                    .setConnected(member.connected());
-        }
-        return response.build();
     }
 
     static ListGroupsResponse list(List<GroupDescription.Summary> groups) {
         return ListGroupsResponse.newBuilder()
-                .addAllGroups(groups.stream().map(GroupResponses::summary).toList())
+                .addAllGroups(groups.stream().map(GroupCodec::summary).toList())
                 .build();
-    }
-
-    private static ConsumerGroup summary(GroupDescription.Summary group) {
-        return ConsumerGroup.newBuilder()
-                .setName(group.name())
-                .setKind(ConsumerGroupKind.valueOf("CONSUMER_GROUP_KIND_" + group.kind()))
-                .setState(ConsumerGroupState.valueOf("CONSUMER_GROUP_STATE_" + group.state()))
-                .setGeneration(group.generation())
-                .setMembers(group.members())
-                .setCoordinatorId(group.coordinatorId())
-                .setCoordinatorPartition(group.coordinatorPartition())
-                .build();
-    }
-
-    private static List<GroupPartition> positions(List<GroupOffsets.Position> positions) {
-        return positions.stream().map(GroupResponses::position).toList();
-    }
-
-    private static GroupPartition position(GroupOffsets.Position position) {
-        GroupPartition.Builder message = GroupPartition.newBuilder()
-                .setTopic(position.partition().topic())
-                .setPartition(position.partition().partition())
-                .setGroupId(position.partition().groupId())
-                .setNextOwner(position.nextOwner());
-        position.committed().ifPresent(committed -> message.setCommitted(committed.offset())
-                .setText(committed.text())
-                .setCommitTimeMs(committed.timeMillis()));
-        position.owner().ifPresent(owner -> message.setOwner(owner.memberId())
-                .setOwnerGeneration(owner.generation())
-                .setRevoking(owner.revoking()));
-        position.marks().ifPresent(marks -> message.setLowWatermark(marks.lowWatermark())
-                .setHighWatermark(marks.highWatermark()));
-        position.lag().ifPresent(message::setLag);
-        return message.build();
     }
 }

@@ -14,7 +14,7 @@ import java.io.IOException;
  * Counts the objects that a protobuf message would become, without making them. Two bytes on the wire can be an object of
  * fifty, so the size of a message does not limit its memory.
  */
-final class MessageParts {
+public final class MessageParts {
     /** Deeper than any message of the protocols. */
     private static final int MAX_DEPTH = 16;
 
@@ -27,6 +27,18 @@ final class MessageParts {
     /** @param limit counting stops above it */
     MessageParts(int limit) {
         this.limit = limit;
+    }
+
+    /**
+     * Counts the parts and the unknown fields of one message.
+     *
+     * @param limit counting may stop above it
+     * @throws IOException if the bytes are not a message
+     */
+    public static int count(byte[] message, Descriptor type, int limit) throws IOException {
+        MessageParts counted = new MessageParts(limit);
+        counted.scan(message, type);
+        return counted.parts + counted.unknownFields;
     }
 
     /** Nested messages and elements of repeated fields, and the scanned messages themselves. */

@@ -27,8 +27,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one response of stored batches, for a client that wants plain records or knows only version 1. This is the only
- * place where a node decompresses. It holds one decompressed batch at a time. Decode thread only.
+ * Makes one response of stored batches, for a client that wants plain records or knows only version 1. It holds
+ * one decompressed batch at a time. Decode thread only.
  */
 final class BatchDecoder {
     /** Counted for each record and header, because their objects take more memory than their bytes on the wire. */
@@ -104,12 +104,15 @@ final class BatchDecoder {
                     .with("first_offset", output.nextOffset)
                     .with("next_offset", entry.nextOffset()));
         } catch (CodecUnavailableException missing) {
-            // The batch is intact, so the client must not be told to skip it.
-            return Optional.of(Refusal.of(
-                    Reason.REPLICA_FAILED,
-                    "this node cannot decompress the batch at offset " + entry.baseOffset() + ": "
-                            + missing.getMessage()));
+            return Optional.of(cannotDecompress(entry, missing));
         }
+    }
+
+    /** The batch is intact, so the client must not be told to skip it. */
+    static Refusal cannotDecompress(LogEntry entry, CodecUnavailableException missing) {
+        return Refusal.of(
+                Reason.REPLICA_FAILED,
+                "this node cannot decompress the batch at offset " + entry.baseOffset() + ": " + missing.getMessage());
     }
 
     private void addRecords(LogEntry entry, Output output) throws InvalidBatchException {
@@ -145,7 +148,7 @@ final class BatchDecoder {
     }
 
     /** The cursor returns copies, so wrapping them is safe. */
-    private static ReadRecord recordAt(RecordCursor cursor, LogEntry entry) {
+    static ReadRecord recordAt(RecordCursor cursor, LogEntry entry) {
         ReadRecord.Builder record = ReadRecord.newBuilder()
                 .setOffset(entry.baseOffset() + cursor.index())
                 .setValue(UnsafeByteOperations.unsafeWrap(cursor.value()))

@@ -6,6 +6,7 @@ import io.quorate.node.door.stream.IncomingBatch;
 import io.quorate.node.protocol.rpc.PayloadBytes;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
+import io.quorate.node.protocol.rpc.TraceHeader;
 import io.quorate.node.protocol.rpc.UnparsedRecords;
 import io.quorate.raft.log.Payload;
 import io.quorate.v1.AppendRequest;
@@ -30,7 +31,8 @@ final class BatchRequests {
                 payload,
                 Requests.optional(request.hasTriedSinceOffset(), "tried_since_offset", request.getTriedSinceOffset()),
                 Requests.optional(
-                        request.hasExpectedNextOffset(), "expected_next_offset", request.getExpectedNextOffset()));
+                        request.hasExpectedNextOffset(), "expected_next_offset", request.getExpectedNextOffset()),
+                TraceHeader.current());
     }
 
     static IncomingBatch batchOf(AppendSessionBatch request, LogContext context) throws InvalidRequestException {
@@ -43,7 +45,8 @@ final class BatchRequests {
                         : share(request.getBatch()),
                 Requests.optional(request.hasTriedSinceOffset(), "tried_since_offset", request.getTriedSinceOffset()),
                 Requests.optional(
-                        request.hasExpectedNextOffset(), "expected_next_offset", request.getExpectedNextOffset()));
+                        request.hasExpectedNextOffset(), "expected_next_offset", request.getExpectedNextOffset()),
+                TraceHeader.bounded(request.getTraceparent()));
     }
 
     /** A batch keeps its whole array alive, but budgets count only the batch. So a padded message is not shared. */

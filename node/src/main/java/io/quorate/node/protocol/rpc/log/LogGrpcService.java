@@ -7,8 +7,10 @@ import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.node.api.FoundOffset;
+import io.quorate.node.api.Freshness;
+import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
-import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.door.Door;
 import io.quorate.node.door.access.Grant;
@@ -99,6 +101,39 @@ public final class LogGrpcService implements BindableService {
                 .toByteString();
     }
 
+    private static GetTailResponse tailOf(Marks marks, CallSession session, int maxBatchVersion) {
+        GetTailResponse.Builder response = GetTailResponse.newBuilder()
+                .setLowWatermark(marks.lowWatermark())
+                .setHighWatermark(marks.highWatermark())
+                .setGeneration(marks.generation())
+                .setLeaderId(marks.leaderId())
+                .setMaxBatchVersion(maxBatchVersion);
+        session.extend(marks, response::setSessionToken);
+        marks.stalenessMillis().ifPresent(response::setStalenessMs);
+        return response.build();
+    }
+
+    private static FindOffsetResponse offsetOf(FoundOffset found, CallSession session) {
+        Marks marks = found.marks();
+        FindOffsetResponse.Builder response = FindOffsetResponse.newBuilder()
+                .setOffset(found.offset())
+                .setLowWatermark(marks.lowWatermark())
+                .setHighWatermark(marks.highWatermark())
+                .setGeneration(marks.generation());
+        session.extend(marks, response::setSessionToken);
+        marks.stalenessMillis().ifPresent(response::setStalenessMs);
+        return response.build();
+    }
+
+    private static TrimResponse trimOf(Marks marks, CallSession session) {
+        TrimResponse.Builder response = TrimResponse.newBuilder()
+                .setLowWatermark(marks.lowWatermark())
+                .setHighWatermark(marks.highWatermark())
+                .setGeneration(marks.generation());
+        session.extend(marks, response::setSessionToken);
+        return response.build();
+    }
+
     private final class Handlers extends LogServiceGrpc.LogServiceImplBase {
         @Override
         public void append(AppendRequest request, StreamObserver<AppendResponse> client) {
@@ -141,20 +176,19 @@ public final class LogGrpcService implements BindableService {
             try {
                 TopicPartition partition =
                         Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId());
-                ReadConsistency consistency = ReadRequests.consistency(request.getConsistency());
+                CallSession session = CallSession.ofRead(
+                        context, request.getConsistency(), request.hasSessionToken(), request.getSessionToken());
+                Freshness freshness = ReadRequests.freshness(
+                        request.getConsistency(), session, request.hasMaxStalenessMs(), request.getMaxStalenessMs());
                 whenKnown(
                         partition,
+                        session,
                         client,
                         node -> node.tail(
                                 partition,
-                                consistency,
-                                tail -> Answers.send(client, tail, marks -> GetTailResponse.newBuilder()
-                                        .setLowWatermark(marks.lowWatermark())
-                                        .setHighWatermark(marks.highWatermark())
-                                        .setGeneration(marks.generation())
-                                        .setLeaderId(marks.leaderId())
-                                        .setMaxBatchVersion(node.maxBatchVersion())
-                                        .build())));
+                                freshness,
+                                tail -> Answers.send(
+                                        client, tail, marks -> tailOf(marks, session, node.maxBatchVersion()))));
             } catch (InvalidRequestException invalid) {
                 client.onError(ErrorMapping.toStatus(invalid.refusal()));
             }
@@ -166,20 +200,19 @@ public final class LogGrpcService implements BindableService {
                 TopicPartition partition =
                         Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId());
                 long appendTimeMillis = Requests.number("append_time_ms", request.getAppendTimeMs());
-                ReadConsistency consistency = ReadRequests.consistency(request.getConsistency());
+                CallSession session = CallSession.ofRead(
+                        context, request.getConsistency(), request.hasSessionToken(), request.getSessionToken());
+                Freshness freshness = ReadRequests.freshness(
+                        request.getConsistency(), session, request.hasMaxStalenessMs(), request.getMaxStalenessMs());
                 whenKnown(
                         partition,
+                        session,
                         client,
                         node -> node.findOffset(
                                 partition,
                                 appendTimeMillis,
-                                consistency,
-                                result -> Answers.send(client, result, found -> FindOffsetResponse.newBuilder()
-                                        .setOffset(found.offset())
-                                        .setLowWatermark(found.marks().lowWatermark())
-                                        .setHighWatermark(found.marks().highWatermark())
-                                        .setGeneration(found.marks().generation())
-                                        .build())));
+                                freshness,
+                                result -> Answers.send(client, result, found -> offsetOf(found, session))));
             } catch (InvalidRequestException invalid) {
                 client.onError(ErrorMapping.toStatus(invalid.refusal()));
             }
@@ -191,25 +224,24 @@ public final class LogGrpcService implements BindableService {
                 TopicPartition partition =
                         Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId());
                 long beforeOffset = Requests.number("before_offset", request.getBeforeOffset());
+                CallSession session = CallSession.of(context, request.hasSessionToken(), request.getSessionToken());
                 whenKnown(
                         partition,
+                        session,
                         client,
                         node -> node.trim(
                                 partition,
                                 beforeOffset,
-                                result -> Answers.send(client, result, marks -> TrimResponse.newBuilder()
-                                        .setLowWatermark(marks.lowWatermark())
-                                        .setHighWatermark(marks.highWatermark())
-                                        .setGeneration(marks.generation())
-                                        .build())));
+                                result -> Answers.send(client, result, marks -> trimOf(marks, session))));
             } catch (InvalidRequestException invalid) {
                 client.onError(ErrorMapping.toStatus(invalid.refusal()));
             }
         }
 
-        private void whenKnown(TopicPartition partition, StreamObserver<?> client, Consumer<NodeApi> answer) {
+        private void whenKnown(
+                TopicPartition partition, CallSession session, StreamObserver<?> client, Consumer<NodeApi> answer) {
             Grant grant = CurrentCall.grant();
-            Answers.whenKnown(grant.node(), partition, client, () -> answer.accept(grant.node()));
+            Answers.whenKnown(grant.node(), partition, session.token(), client, () -> answer.accept(grant.node()));
         }
     }
 }

@@ -28,6 +28,7 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
     @Nullable
     PartitionRead read;
 
+    private CallSession session = CallSession.NONE;
     private boolean plain;
     private boolean takesVersion2;
     private boolean ended;
@@ -43,11 +44,13 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
         plain = request.getPlain();
         takesVersion2 = Integer.toUnsignedLong(request.getMaxBatchVersion()) >= BatchHeader.VERSION_2;
         try {
+            session = CallSession.ofRead(
+                    context, request.getConsistency(), request.hasSessionToken(), request.getSessionToken());
             read = context.door()
                     .openRead(
                             CurrentCall.caller(),
                             Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId()),
-                            ReadRequests.specOf(request),
+                            ReadRequests.specOf(request, session),
                             unread,
                             this);
             if (ended) {
@@ -90,7 +93,9 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
         respond(withMarks(plain ? response.setNextOffset(nextOffset) : response, marks), costBytes);
     }
 
-    private static ReadResponse withMarks(ReadResponse.Builder response, Marks marks) {
+    private ReadResponse withMarks(ReadResponse.Builder response, Marks marks) {
+        session.extend(marks, response::setSessionToken);
+        marks.stalenessMillis().ifPresent(response::setStalenessMs);
         return response.setHighWatermark(marks.highWatermark())
                 .setLowWatermark(marks.lowWatermark())
                 .setGeneration(marks.generation())

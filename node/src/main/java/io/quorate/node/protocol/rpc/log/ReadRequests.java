@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.log;
 
+import io.quorate.node.api.Freshness;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.protocol.rpc.Requests;
@@ -12,15 +13,41 @@ import io.quorate.v1.ReadRequest;
 final class ReadRequests {
     private ReadRequests() {}
 
-    static ReadConsistency consistency(Consistency consistency) throws InvalidRequestException {
+    static Freshness freshness(Consistency asked, CallSession session, boolean hasBound, long boundMillis)
+            throws InvalidRequestException {
+        ReadConsistency consistency = consistency(asked);
+        if (hasBound != (consistency == ReadConsistency.BOUNDED)) {
+            throw new InvalidRequestException(
+                    "max_staleness_ms",
+                    hasBound
+                            ? "is only for CONSISTENCY_BOUNDED; ask for that level"
+                            : "is required with CONSISTENCY_BOUNDED");
+        }
+        return new Freshness(consistency, session.token(), Requests.number("max_staleness_ms", boundMillis));
+    }
+
+    /** For a request that has no fields for a token and a bound. It must not pass for one of a new session. */
+    static ReadConsistency withoutSession(Consistency asked) throws InvalidRequestException {
+        ReadConsistency consistency = consistency(asked);
+        if (consistency == ReadConsistency.SESSION || consistency == ReadConsistency.BOUNDED) {
+            throw new InvalidRequestException(
+                    "consistency", "this call does not offer " + asked + "; leave it out for a linearizable answer");
+        }
+        return consistency;
+    }
+
+    private static ReadConsistency consistency(Consistency consistency) throws InvalidRequestException {
         return switch (consistency) {
             case CONSISTENCY_UNSPECIFIED, CONSISTENCY_LEADER -> ReadConsistency.LEADER;
             case CONSISTENCY_LINEARIZABLE_ANY_REPLICA -> ReadConsistency.LINEARIZABLE_ANY_REPLICA;
             case CONSISTENCY_LOCAL -> ReadConsistency.LOCAL;
+            case CONSISTENCY_SESSION -> ReadConsistency.SESSION;
+            case CONSISTENCY_BOUNDED -> ReadConsistency.BOUNDED;
             case UNRECOGNIZED ->
                 throw new InvalidRequestException(
                         "consistency",
-                        "this server knows CONSISTENCY_LEADER, CONSISTENCY_LINEARIZABLE_ANY_REPLICA and CONSISTENCY_LOCAL");
+                        "this server knows CONSISTENCY_LEADER, CONSISTENCY_LINEARIZABLE_ANY_REPLICA,"
+                                + " CONSISTENCY_BOUNDED, CONSISTENCY_SESSION and CONSISTENCY_LOCAL");
         };
     }
 
@@ -41,12 +68,22 @@ final class ReadRequests {
         return from;
     }
 
-    static ReadSpec specOf(ReadRequest request) throws InvalidRequestException {
+    static ReadSpec specOf(ReadRequest request, CallSession session) throws InvalidRequestException {
+        Freshness freshness =
+                freshness(request.getConsistency(), session, request.hasMaxStalenessMs(), request.getMaxStalenessMs());
+        if (request.getFollow()
+                && freshness.isBounded()
+                && freshness.maxStalenessMillis() < Freshness.MIN_FOLLOWING_MILLIS) {
+            throw new InvalidRequestException(
+                    "max_staleness_ms",
+                    "at least " + Freshness.MIN_FOLLOWING_MILLIS + " for a read that follows, was "
+                            + freshness.maxStalenessMillis());
+        }
         return new ReadSpec(
                 startOf(request),
                 Requests.optional(request.hasUntilOffset(), "until_offset", request.getUntilOffset()),
                 Requests.number("max_records", request.getMaxRecords()),
                 request.getFollow(),
-                consistency(request.getConsistency()));
+                freshness);
     }
 }

@@ -30,12 +30,26 @@ final class UnaryAppend implements AppendSession.Outlet {
 
     private final StreamObserver<AppendResponse> client;
     private final boolean needsFeature;
+    private final LogContext context;
+    private final TopicPartition partition;
+    private final CallSession callSession;
     private boolean lacksFeature;
+
+    /** Known once the session is open, if the client wants a token. */
+    private long groupId;
 
     /** Null until the door has returned it. It may be open earlier. */
     private @Nullable AppendSession session;
 
-    private UnaryAppend(StreamObserver<AppendResponse> client, boolean needsFeature) {
+    private UnaryAppend(
+            LogContext context,
+            TopicPartition partition,
+            CallSession callSession,
+            StreamObserver<AppendResponse> client,
+            boolean needsFeature) {
+        this.context = context;
+        this.partition = partition;
+        this.callSession = callSession;
         this.client = client;
         this.needsFeature = needsFeature;
     }
@@ -46,7 +60,8 @@ final class UnaryAppend implements AppendSession.Outlet {
         OptionalLong generation = Requests.optional(request.hasGeneration(), "generation", request.getGeneration());
         IncomingBatch batch = BatchRequests.batchOf(request, context);
         checkCombination(request, batch);
-        UnaryAppend append = new UnaryAppend(client, isProtectedPlain(request));
+        CallSession callSession = CallSession.of(context, request.hasSessionToken(), request.getSessionToken());
+        UnaryAppend append = new UnaryAppend(context, partition, callSession, client, isProtectedPlain(request));
         AppendSession session = context.door().openAppend(CurrentCall.caller(), partition, generation, append);
         append.session = session;
         append.checkFeature();
@@ -82,15 +97,19 @@ final class UnaryAppend implements AppendSession.Outlet {
 
     @Override
     public void onOpened(AppendSession.Opened opened) {
+        if (callSession.wanted()) {
+            // Later, the name may belong to another topic.
+            groupId = context.door().topology().orElseThrow().groupIdOf(partition.topic(), partition.partition());
+        }
         lacksFeature = needsFeature && opened.maxBatchVersion() < BatchHeader.VERSION_2;
         checkFeature();
     }
 
     @Override
     public void onCommitted(AppendSession.Committed batch) {
-        client.onNext(AppendResponse.newBuilder()
-                .setResult(SessionOutlet.resultOf(batch))
-                .build());
+        AppendResponse.Builder response = AppendResponse.newBuilder().setResult(SessionOutlet.resultOf(batch));
+        callSession.extend(groupId, 0, batch.nextOffset(), response::setSessionToken);
+        client.onNext(response.build());
     }
 
     @Override

@@ -61,7 +61,7 @@ class JsonTest {
     @DisplayName("is refused by the name of the field")
     @CsvSource(delimiter = '|', textBlock = """
             {"records": [{}, {"vaule": "x"}]}                 | records[1].vaule is not known here; use one of: key,
-            {"records": [{"value": {"a": 1}}]}                | records[0].value must be a string; to store JSON
+            {"records": [{"valueBase64": {"a": 1}}]}          | records[0].valueBase64 must be a string
             {"records": [{"value": "\\ud83d"}]}               | records[0].value contains half of a surrogate pair
             {"records": [{"keyBase64": "a b"}]}               | records[0].keyBase64 must be base64
             {"records": [{"key": "a", "keyBase64": "YQ=="}]}  | records[0].keyBase64 conflicts with records[0].key

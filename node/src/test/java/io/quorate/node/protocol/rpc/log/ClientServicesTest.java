@@ -662,7 +662,7 @@ class ClientServicesTest {
         @DisplayName("refuses a consistency that it does not know")
         void unknownConsistency() {
             StatusRuntimeException refused = assertThrows(StatusRuntimeException.class, () -> blocking()
-                    .getTail(GetTailRequest.newBuilder().setConsistencyValue(4).build()));
+                    .getTail(GetTailRequest.newBuilder().setConsistencyValue(99).build()));
 
             assertEquals("consistency", errorInfo(refused).getMetadataOrThrow("field"));
         }

@@ -9,11 +9,11 @@ import io.quorate.node.api.EventKind;
 import io.quorate.node.api.EventPage;
 import io.quorate.node.api.EventQuery;
 import io.quorate.node.api.FoundOffset;
+import io.quorate.node.api.Freshness;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.NodeEvent;
-import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
@@ -127,7 +127,7 @@ final class FakeNodeApi implements NodeApi {
     }
 
     @Override
-    public void tail(TopicPartition partition, ReadConsistency consistency, Consumer<Result<Marks>> answer) {
+    public void tail(TopicPartition partition, Freshness freshness, Consumer<Result<Marks>> answer) {
         answer.accept(answer(MARKS));
     }
 
@@ -135,7 +135,7 @@ final class FakeNodeApi implements NodeApi {
     public void findOffset(
             TopicPartition partition,
             long appendTimeMillis,
-            ReadConsistency consistency,
+            Freshness freshness,
             Consumer<Result<FoundOffset>> answer) {
         answer.accept(answer(new FoundOffset(appendTimeMillis / 1_000, MARKS)));
     }

@@ -1,0 +1,95 @@
+// The bytes of a key, a value or a header, as text, JSON or hex. No number is ever parsed, so each stays exact.
+
+/** Deeper nesting would be mostly indentation. */
+const MAX_DEPTH = 32;
+const HEX_COLUMNS = 8;
+const JSON_TOKEN = /[ \t\r\n]*(?:("(?:[^"\\\n]|\\.)*")|([{}[\],:])|(-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null))/y;
+/** What a cut may leave of a token. */
+const CUT_TOKEN = /^[ \t\r\n]*(?:"(?:[^"\\\n]|\\.)*\\?|[-+.eE]{0,2}|t|tru?|f|fa|fals?|n|nul?)$/;
+
+/** The node sends bytes as text or as base64. @param {string | null | undefined} text @param {string | undefined} base64 */
+export function bytesOf(text, base64) {
+  if (base64 === undefined) {
+    return new TextEncoder().encode(text ?? '');
+  }
+  const chars = atob(base64);
+  const all = new Uint8Array(chars.length);
+  for (let at = 0; at < chars.length; at++) {
+    all[at] = chars.charCodeAt(at);
+  }
+  return all;
+}
+
+/** The first bytes in hex, such as `00 ff 1a`. @param {string} base64 @param {number} most */
+export const hexPrefix = (base64, most) => hex(bytesOf('', base64.slice(0, 4 * Math.ceil(most / 3))).subarray(0, most));
+
+/** @param {Uint8Array} some */
+const hex = some => Array.from(some, byte => byte.toString(16).padStart(2, '0')).join(' ');
+
+/** Lines of position, bytes and letters, short enough for a phone. @param {Uint8Array} all @param {number} from @param {number} until */
+export function hexDump(all, from, until) {
+  const lines = [];
+  for (let at = from; at < Math.min(until, all.length); at += HEX_COLUMNS) {
+    const line = all.subarray(at, at + HEX_COLUMNS);
+    const letters = String.fromCharCode(...line.map(byte => (byte >= 0x20 && byte < 0x7f ? byte : 0x2e)));
+    lines.push(`${at.toString(16).padStart(6, '0')}  ${hex(line).padEnd(3 * HEX_COLUMNS)} ${letters}`);
+  }
+  return lines.join('\n');
+}
+
+/** A range as text. Both ends move on to the next character, so neighbouring ranges split none. @param {Uint8Array} all @param {number} from @param {number} until */
+export function textOf(all, from, until) {
+  const boundary = (/** @type {number} */ at) => [at, at + 1, at + 2].find(each => each === 0 || ((all[each] ?? 0) & 0xc0) !== 0x80) ?? at + 3;
+  return new TextDecoder('utf-8', {ignoreBOM: true}).decode(all.subarray(boundary(from), boundary(until)));
+}
+
+/** @typedef {{kind: 'name' | 'string' | 'literal' | 'mark', text: string}} Token */
+
+/**
+ * Indents an object or array of JSON by its tokens. Returns undefined for any other text.
+ *
+ * @param {string} text
+ * @param {boolean} cut whether the text is only the beginning of a value
+ * @returns {Token[] | undefined}
+ */
+export function indentJson(text, cut) {
+  if (!/^[ \t\r\n]*[{[]/.test(text) || !(cut || isJson(text))) {
+    return undefined;
+  }
+  /** @type {Token[]} */
+  const tokens = [];
+  let depth = 0;
+  let end = 0;
+  let previous = '';
+  JSON_TOKEN.lastIndex = 0;
+  for (let match = JSON_TOKEN.exec(text); match; match = JSON_TOKEN.exec(text)) {
+    const [, string, mark = '', literal] = match;
+    const closes = mark === '}' || mark === ']';
+    const opened = previous === '{' || previous === '[';
+    const last = tokens.at(-1);
+    depth += Number(opened) - Number(closes);
+    if (depth < 0 || depth > MAX_DEPTH) {
+      return undefined;
+    }
+    if (last && (closes ? !opened : opened || previous === ',')) {
+      tokens.push({kind: 'mark', text: `\n${'  '.repeat(depth)}`});
+    } else if (last && mark === ':') {
+      last.kind = 'name';
+    }
+    tokens.push({kind: mark ? 'mark' : string ? 'string' : 'literal', text: string ?? literal ?? (mark === ':' ? ': ' : mark)});
+    previous = mark;
+    end = JSON_TOKEN.lastIndex;
+  }
+  const rest = text.slice(end);
+  return CUT_TOKEN.test(rest) ? [...tokens, {kind: 'string', text: rest.trimStart()}] : undefined;
+}
+
+/** @param {string} text */
+function isJson(text) {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,58 @@
+// The audit log, the newest first. It is the topic @audit, so the screen Records can search and follow it too.
+import {count, moment, plural} from '../core/format.js';
+import {html, nothing} from '../core/html.js';
+import {load} from '../core/query.js';
+import {link, param} from '../core/router.js';
+import {choices, filter, none, panel, status} from '../ui/parts.js';
+import {empty, loaded, needs} from '../ui/states.js';
+import {pager, table} from '../ui/table.js';
+import {searchRecords} from './record.js';
+
+const TOPIC = '@audit';
+
+/** @type {Map<string, [import('../ui/parts.js').Tone, string]>} */
+const OUTCOMES = new Map([['done', ['ok', 'Done']], ['refused', ['bad', 'Refused']], ['failed', ['warn', 'Failed']], ['would_refuse', ['warn', 'Would refuse']]]);
+
+export function auditLog() {
+  const tools = html`${filter('Contains', 'name')}${choices('Kind of events', 'log', [['0', 'Actions'], ['1', 'Refusals']], {cursor: ''})}`;
+  return panel('Audit log', needs({operation: 'read', topic: TOPIC}, events), {tools});
+}
+
+function events() {
+  const partition = param('log') === '1' ? 1 : 0;
+  const contains = param('name') || undefined;
+  const cursor = param('cursor') || undefined;
+  const request = {topic: TOPIC, partitions: [partition], backwards: true, limit: 50, contains, cursor, maxScanMs: 2_000};
+  // A search with a condition may read much of the log, so it is not repeated.
+  const source = load(JSON.stringify(request), signal => searchRecords(request, {signal}), {everyMs: (contains ?? cursor) ? Infinity : 5_000, slot: `audit ${partition}`});
+  if (source.error?.reason === 'UNKNOWN_TOPIC') {
+    return empty('No audit log yet', 'It begins when the cluster has a user.');
+  }
+  return loaded(source, ({records, complete, cursor: next, coveredRecords}) => html`
+    ${records.length > 0 ? eventTable(records) : empty(!complete ? 'Nothing found so far' : contains ? `No event contains “${contains}”` : 'Nothing is recorded')}
+    ${pager(`${contains ? `${count(records.length)} found in ` : ''}${plural(coveredRecords, 'event')}, the newest first`, complete ? '' : next)}`);
+}
+
+/** A lost record has no fields. @param {Api['TopicRecord']} record @returns {Partial<Record<string, string>>} */
+function fieldsOf({value}) {
+  try {
+    return JSON.parse(value ?? '');
+  } catch {
+    return {detail: 'This record cannot be read.'};
+  }
+}
+
+/** @param {Api['TopicRecord'][]} records */
+const eventTable = records => table({
+  label: 'Audit log',
+  rows: records.map(record => ({record, event: fieldsOf(record)})),
+  key: ({record}) => record.offset,
+  columns: [
+    {title: 'Time', cell: ({record: {partition, offset, appendTimeMs}, event}) => html`
+      <a class="nowrap" href=${link(['records'], {topic: TOPIC, partition, from: 'offset', offset, record: `${partition}-${offset}`})}>${moment(event.time ? Date.parse(event.time) : appendTimeMs)}</a>`},
+    {title: 'Outcome', cell: ({event}) => html`${status(...(OUTCOMES.get(event.outcome ?? '') ?? ['idle', 'Unknown']))}${Number(event.count) > 1 ? html`<div class="note">${count(Number(event.count))} times</div>` : nothing}`},
+    {title: 'User', cell: ({event}) => html`${event.user || none}<div class="note">${event.address}</div>`},
+    {title: 'Action', cell: ({event}) => html`${event.action}<div class="note bounded">${event.resource}</div>`},
+    {title: 'Detail', kind: 'wide', cell: ({event}) => html`${event.detail || none}<div class="note">${[event.credential, event.node && `node ${event.node}`].filter(Boolean).join(' · ')}</div>`},
+  ],
+});

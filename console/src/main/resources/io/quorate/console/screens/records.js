@@ -1,0 +1,289 @@
+// The records of a topic: pages in both directions, a search, and a tail.
+import {curl, quorate} from '../core/commands.js';
+import {hexPrefix} from '../core/content.js';
+import {bytes, count, moment, plural, sentence} from '../core/format.js';
+import {html, nothing, verbatim} from '../core/html.js';
+import {isPaused, latest, load, query, refresh} from '../core/query.js';
+import {go, link, linkWith, param} from '../core/router.js';
+import {advance, FIRST_ROWS, TAIL_ROWS} from '../core/tail.js';
+import {atLeast} from '../ui/health.js';
+import {icon} from '../ui/icons.js';
+import {choices, command, filter, heading, none, notice, panel, status, tag, topicLink} from '../ui/parts.js';
+import {broken, empty, loaded, needs, noneYet} from '../ui/states.js';
+import {pager, table} from '../ui/table.js';
+import {consistency, isLost, recordPanel, SEARCH, searchRecords} from './record.js';
+import {append, downloadRecords} from './record-actions.js';
+
+const PAGE_ROWS = 50;
+const LIST_VALUE_BYTES = 2_048;
+const LINE_CHARS = 240;
+const SCAN_MS = 2_000;
+const FIRST_PAGE = {cursor: '', back: '', record: ''};
+
+/** @type {[string, string][]} */
+const STARTS = [['end', 'Newest'], ['start', 'Oldest'], ['offset', 'Offset'], ['time', 'Time'], ['tail', 'Tail']];
+
+/** @typedef {RequestOf<typeof SEARCH>} Search */
+
+export function records() {
+  const name = param('topic');
+  if (!name) {
+    return html`${heading('Records')}${topicChoice()}`;
+  }
+  const described = query('GET /v1/topics/{topic}', {topic: name}, {everyMs: 15_000});
+  const topic = described.data?.topic;
+  const about = html`${topicLink(name)}${topic ? html`<span>${plural(topic.partitions.length, 'partition')}</span>` : nothing}`;
+  const actions = html`<a class="button" href=${link(['records'])}>Other topic</a>${topic && !name.startsWith('@') ? append(topic) : nothing}`;
+  const list = html`<div class="panel record-list">${needs({operation: 'read', topic: name}, () => loaded(described, () => topic && recordList(topic)))}</div>`;
+  const opened = topic && param('record') ? recordPanel(topic) : nothing;
+  return html`${heading('Records', {about, actions})}<div class=${opened === nothing ? '' : 'split with-record'}>${list}${opened}</div>`;
+}
+
+function topicChoice() {
+  const prefix = param('prefix');
+  const source = query('GET /v1/summaries/topics', {prefix, cursor: param('cursor'), limit: PAGE_ROWS, internal: prefix.startsWith('@')}, {slot: 'topics'});
+  const without = prefix ? empty(`No topic begins with “${prefix}”`) : noneYet('topic', 'Records live in topics. Create the first:', quorate('topic create', ['orders']));
+  return panel('Choose a topic', loaded(source, ({topics, total, nextCursor}) => (total === 0 ? without : html`
+    ${table({
+      label: 'Topics',
+      rows: topics,
+      key: topic => topic.name,
+      columns: [
+        {title: 'Topic', kind: 'wide', cell: topic => html`<a href=${link(['records'], {topic: topic.name})}>${topic.name}</a>`},
+        {title: 'Partitions', kind: 'number', cell: topic => count(topic.partitions?.total ?? 0)},
+        {title: 'Records', kind: 'number', cell: topic => html`${atLeast(topic)}${count(topic.records)}`},
+        {title: 'Size', kind: 'number', cell: topic => html`${atLeast(topic)}${bytes(topic.bytes)}`},
+      ],
+    })}
+    ${pager(plural(total, 'topic'), nextCursor)}`)), {tools: filter('Name begins with', 'prefix')});
+}
+
+/** @param {Api['Topic']} topic */
+function recordList(topic) {
+  const from = STARTS.find(([each]) => each === param('from'))?.[0] ?? 'end';
+  /** @type {Search} */
+  const search = {
+    topic: topic.name,
+    partitions: param('partition') ? [Number(param('partition'))] : undefined,
+    key: param('key') || undefined,
+    contains: param('value') || undefined,
+    header: param('header') ? [param('header')] : undefined,
+    maxValueBytes: LIST_VALUE_BYTES,
+    maxScanMs: SCAN_MS,
+    consistency: consistency(),
+  };
+  return html`
+    ${searchForm(topic, from)}
+    ${search.consistency ? html`<p class="stale">${icon('warn')}<span>A replica answers by itself, so the newest records may be missing. <a href=${linkWith({local: ''})}>Ask the majority</a></span></p>` : nothing}
+    ${from === 'tail' ? tail(topic, search) : page(search, from)}`;
+}
+
+/** @param {Api['Topic']} topic @param {string} from */
+function searchForm(topic, from) {
+  const field = (/** @type {string} */ name, /** @type {string} */ label, {type = 'text', pattern = '.*', placeholder = '', start = param(name)} = {}) => html`
+    <label class="field by-${name}"><span>${label}</span><input name=${name} type=${type} step=${type === 'text' ? nothing : 1} pattern=${pattern} placeholder=${placeholder}
+      spellcheck="false" autocomplete="off" autocapitalize="off" .defaultValue=${verbatim(start)} /></label>`;
+  const onSubmit = (/** @type {Event & {target: HTMLFormElement}} */ event) => {
+    event.preventDefault();
+    const {time, ...given} = Object.fromEntries([...new FormData(event.target)].map(([name, text]) => [name, String(text)]));
+    const before = location.hash;
+    go(linkWith({...given, ...FIRST_PAGE, time: time && new Date(time).getTime()}));
+    if (location.hash === before) {
+      refresh();
+    }
+  };
+  const last = topic.partitions.length - 1;
+  return html`
+    <form id="search-records" role="search" aria-label="Records" @submit=${onSubmit}>
+      <div class="field"><span>Begin with</span>${choices('Begin with', 'from', STARTS, {...FIRST_PAGE, offset: '', time: ''})}</div>
+      ${from === 'offset' ? field('offset', 'Offset', {pattern: '\\d+', placeholder: '0'}) : nothing}
+      ${from === 'time' ? field('time', 'Appended from', {type: 'datetime-local', start: localTime(param('time'))}) : nothing}
+      ${last > 0 || param('partition') ? field('partition', 'Partition', {pattern: '\\d+', placeholder: `0 to ${last}`}) : nothing}
+      ${field('key', 'Key is')}
+      ${field('value', 'Value contains')}
+      ${field('header', 'Header', {placeholder: 'name=value'})}
+      <button>${icon('search')}Search</button>
+    </form>`;
+}
+
+// What was typed but not searched for gives way to the address.
+addEventListener('hashchange', () => /** @type {HTMLFormElement | null} */ (document.getElementById('search-records'))?.reset());
+
+/** The form that a field for a time takes. @param {string} ms */
+function localTime(ms) {
+  const at = new Date(Number(ms || NaN));
+  return new Date(at.getTime() - at.getTimezoneOffset() * 60_000).toJSON()?.slice(0, 19) ?? '';
+}
+
+/** @param {Search} search */
+const isFiltered = ({key, contains, header}) => (key ?? contains ?? header) !== undefined;
+
+/** @param {Search} search @param {string} from */
+function page(search, from) {
+  const newestFirst = from === 'end';
+  const back = param('back') !== '';
+  /** @type {Search} */
+  const request = {
+    ...search,
+    limit: PAGE_ROWS,
+    backwards: newestFirst !== back,
+    cursor: param('cursor') || undefined,
+    offset: (from === 'offset' && param('offset')) || undefined,
+    appendTimeMs: (from === 'time' && param('time')) || undefined,
+  };
+  const key = JSON.stringify(request);
+  const source = load(key, async signal => ({key, ...(await searchRecords(request, {signal}))}), {everyMs: Infinity, slot: `records ${search.topic}`});
+  // The previous page stays until this one arrives, so that its links keep the focus.
+  const waiting = source.data?.key !== key;
+  if (source.error && waiting) {
+    return failed(source.error);
+  }
+  return loaded(source, answer => {
+    const rows = back ? answer.records.toReversed() : answer.records;
+    const reached = answer.partitions.filter(each => each.reached);
+    const older = reached.reduce((sum, each) => sum + BigInt(each.fromOffset) - BigInt(each.lowWatermark), 0n);
+    const newer = reached.reduce((sum, each) => sum + BigInt(each.highWatermark) - BigInt(each.untilOffset), 0n);
+    const total = older + newer + BigInt(answer.coveredRecords);
+    const behind = (request.backwards ? newer : older) > 0n && linkWith({cursor: answer.startCursor, back: !back, record: ''});
+    const ahead = !answer.complete && linkWith({cursor: answer.cursor, back, record: ''});
+    const partial = reached.length < answer.partitions.length;
+    const least = partial ? 'at least ' : '';
+    const summary = isFiltered(search)
+      ? `${count(rows.length)} found in ${count(answer.coveredRecords)} of ${least}${plural(total, 'record')}${ahead ? `; ${least}${count(answer.remainingRecords)} more to search` : ''}`
+      : `${count(rows.length)} of ${least}${plural(total, 'record')}, the ${newestFirst ? 'newest' : 'oldest'} first`;
+    const [previous, next] = back ? [ahead, behind] : [behind, ahead];
+    const searchOn = isFiltered(search) && !back && rows.length < PAGE_ROWS && ahead;
+    return html`
+      <div aria-busy=${waiting}>
+        ${gaps(answer.partitions)}
+        ${rows.length > 0 ? recordTable(rows) : nothingFound(search, total === 0n && !partial, Boolean(ahead))}
+      </div>
+      <footer class="pager">
+        <span role="status">${waiting ? 'Searching…' : summary}</span>
+        ${rows.length > 0 ? downloadRecords(search.topic, rows) : nothing}
+        ${step(previous, html`${icon('left')}${newestFirst ? 'Newer' : 'Older'}`)}
+        ${step(next, html`${searchOn ? 'Go on' : newestFirst ? 'Older' : 'Newer'}${icon('right')}`)}
+      </footer>
+      ${commands(readCommand(request), curl(SEARCH, {...request, maxValueBytes: undefined, maxScanMs: undefined}))}`;
+  });
+}
+
+/** @param {string | false} href @param {View} label */
+const step = (href, label) => html`<button type="button" aria-disabled=${!href} @click=${() => href && go(href)}>${label}</button>`;
+
+/** @param {Api['Topic']} topic @param {Search} search */
+function tail(topic, search) {
+  const key = `tail ${topic.partitions[0]?.groupId} ${JSON.stringify(search)}`;
+  const ask = (/** @type {AbortSignal} */ signal) =>
+    advance(/** @type {import('../core/tail.js').Tail | undefined} */ (latest(key)), more => searchRecords({...search, ...more}, {signal}));
+  const source = load(key, ask, {everyMs: 500});
+  if (source.error && !source.data) {
+    return failed(source.error);
+  }
+  return loaded(source, ({records: rows, skipped, undecodable, partitions}) => html`
+    <div class="tail">
+      ${isPaused() ? status('warn', 'Paused') : source.error ? status('bad', 'Waiting for an answer') : status('info', 'Following')}
+      <span class="note">${plural(rows.length, 'row')}, the newest first; up to ${count(TAIL_ROWS)} are kept</span>
+      ${skipped > 0n ? tag(`${count(skipped)} skipped to keep up`, 'warn') : nothing}
+      ${undecodable ? tag('undecodable records left out', 'warn') : nothing}
+      ${rows.length > 0 ? downloadRecords(search.topic, rows) : nothing}
+      <a class="button" href=${linkWith({paused: !isPaused()})}>${icon(isPaused() ? 'play' : 'pause')}${isPaused() ? 'Resume' : 'Pause'}</a>
+    </div>
+    ${gaps(partitions)}
+    ${rows.length > 0 ? recordTable(rows) : empty('Waiting for records', isFiltered(search) ? 'Those that match will appear here.' : 'They will appear here as they are committed.')}
+    ${commands(search.contains === undefined && quorate('tail', [place(search)], {last: FIRST_ROWS, key: search.key, header: search.header, freshness: freshness(search)}))}`);
+}
+
+/** @param {import('../core/api.js').Refusal} error */
+const failed = error => html`
+  ${broken(error)}
+  ${error.passing && error.status > 0 && !consistency() ? html`<p class="instead"><a class="button" href=${linkWith({local: true})}>Read from a replica that may lag</a></p>` : nothing}`;
+
+/** What a search could not cover. @param {Api['PartitionCoverage'][]} partitions */
+function gaps(partitions) {
+  const missing = partitions.filter(each => each.refusal ?? !each.reached);
+  const undecodable = partitions.reduce((sum, each) => sum + BigInt(each.undecodableRecords), 0n);
+  const first = missing.find(each => each.refusal) ?? missing[0];
+  return first || undecodable > 0n ? html`
+    <div class="padded stack">
+      ${first ? notice('warn', `Records of partition ${first.partition}${missing.length > 1 ? ` and ${count(missing.length - 1)} more` : ''} are missing here. ${sentence(first.refusal?.message ?? 'the search ended before an answer came')}`) : nothing}
+      ${undecodable > 0n ? notice('warn', `Left out: ${plural(undecodable, 'record')} in batches that cannot be decoded.`) : nothing}
+    </div>` : nothing;
+}
+
+/** @param {Search} search @param {boolean} logIsEmpty @param {boolean} more */
+function nothingFound(search, logIsEmpty, more) {
+  if (logIsEmpty) {
+    return search.topic.startsWith('@') ? empty('No records yet') : empty('No records yet', 'Append the first:', `echo hello | ${quorate('append', [place(search)])}`);
+  }
+  if (more) {
+    return empty('Nothing found so far', 'One search reads only a part of a large topic. Go on to search the next part.');
+  }
+  return isFiltered(search) ? empty('No record matches', 'A key must be equal, and case matters.') : empty('No records from here on');
+}
+
+/** @param {Search} search */
+const place = ({topic, partitions}) => [topic, ...(partitions ?? [])].join('/');
+
+/** @param {Search} search */
+const freshness = search => search.consistency && 'local';
+
+/** The command line has neither cursors nor a search in values. @param {Search} request */
+function readCommand(request) {
+  const {key, header, contains, cursor, backwards, offset, appendTimeMs, limit} = request;
+  const range = backwards ? {last: limit} : {from: offset ?? (appendTimeMs && new Date(Number(appendTimeMs)).toJSON()) ?? undefined, limit};
+  return (contains ?? cursor) === undefined && quorate('read', [place(request)], {...range, key, header, freshness: freshness(request), output: 'wide'});
+}
+
+/** @param {(string | false)[]} all */
+const commands = (...all) => (all.some(Boolean) ? html`
+  <details class="terminal"><summary class="note">The same in a terminal</summary>${all.map(each => (each ? command(each) : nothing))}</details>` : nothing);
+
+/** The beginning of a key or value, on one line. @param {string | undefined} text @param {string | undefined} base64 */
+const line = (text, base64) => (base64 === undefined
+  ? html`<code>${text?.slice(0, LINE_CHARS).replace(/\r?\n\s*/g, ' ↵ ')}</code>`
+  : html`${tag('hex')}<code class="muted">${hexPrefix(base64, LINE_CHARS / 3)}</code>`);
+
+/** @param {Api['TopicRecord']} record */
+function valueCell(record) {
+  const {value, valueBase64, valueSizeBytes} = record;
+  if (isLost(record)) {
+    return status('bad', 'Lost');
+  }
+  const content = value === null || value === '' ? html`<span class="muted">${value === null ? 'no value' : 'empty'}</span>` : line(value, valueBase64);
+  return html`<div class="line">${content}${valueSizeBytes ? tag(bytes(valueSizeBytes)) : nothing}</div>`;
+}
+
+/** A tail draws a thousand rows several times a second, and most of them are as they were. @type {WeakMap<Api['TopicRecord'], Record<'time' | 'key' | 'value', View>>} */
+const drawn = new WeakMap();
+
+/** @param {Api['TopicRecord']} record */
+function cells(record) {
+  const known = drawn.get(record) ?? {
+    time: html`<span class="muted nowrap">${moment(record.appendTimeMs, {millis: true})}</span>`,
+    key: (record.key ?? record.keyBase64) === undefined ? none : html`<div class="line">${line(record.key, record.keyBase64)}</div>`,
+    value: valueCell(record),
+  };
+  drawn.set(record, known);
+  return known;
+}
+
+/** @param {Api['TopicRecord'][]} rows */
+function recordTable(rows) {
+  const id = (/** @type {Api['TopicRecord']} */ {partition, offset}) => `${partition}-${offset}`;
+  const opened = param('record');
+  const here = linkWith({record: '', part: ''});
+  return table({
+    label: 'Records',
+    rows,
+    key: id,
+    selected: record => id(record) === opened,
+    columns: [
+      {title: 'Partition@offset', cell: record => html`<a href="${here}&record=${id(record)}"><span class="muted">${record.partition}@</span>${record.offset}</a>`},
+      {title: 'Appended', cell: record => cells(record).time},
+      {title: 'Key', cell: record => cells(record).key},
+      {title: 'Value', kind: 'wide', cell: record => cells(record).value},
+      {title: 'Generation', kind: 'number', cell: record => record.generation},
+    ],
+  });
+}

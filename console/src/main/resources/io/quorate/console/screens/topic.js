@@ -1,0 +1,139 @@
+// One topic: its figures, partitions and settings, and the changes to it.
+import {quorate} from '../core/commands.js';
+import {about, bytes, count, duration, plural} from '../core/format.js';
+import {html, nothing} from '../core/html.js';
+import {query} from '../core/query.js';
+import {go, link} from '../core/router.js';
+import {actionButton} from '../ui/action.js';
+import {explained, health} from '../ui/health.js';
+import {icon} from '../ui/icons.js';
+import {figures, heading, none, panel, tag} from '../ui/parts.js';
+import {loaded} from '../ui/states.js';
+import {table} from '../ui/table.js';
+import {partitionList} from './partition-list.js';
+
+/** @type {import('../ui/action.js').Field[]} */
+export const RETENTION_FIELDS = [
+  {name: 'retention.ms', label: 'Keep records for', placeholder: 'ever', hint: 'Such as 12h or 7d.', half: true},
+  {name: 'retention.bytes', label: 'Keep of each partition', placeholder: 'everything', hint: 'Such as 10GiB.', half: true},
+];
+
+/** @param {Api['TopicConfig'] | undefined} config */
+export function retention({retentionMs = '0', retentionBytes = '0'} = {}) {
+  return [retentionMs !== '0' && duration(retentionMs), retentionBytes !== '0' && bytes(retentionBytes)].filter(Boolean).join(' or ') || 'For ever';
+}
+
+/**
+ * The settings that the fields change. A user needs the right to delete only for a change of the retention.
+ *
+ * @param {import('../ui/action.js').Values} value
+ * @param {Record<string, string>} present
+ * @returns {[string, string][]}
+ */
+export const givenSettings = (value, present) => [
+  ...RETENTION_FIELDS.flatMap(/** @returns {[string, string][]} */ ({name}) => (value(name).trim() === (present[name] ?? '') ? [] : [[name, value(name).trim()]])),
+  ...value('more').split('\n').filter(line => line.trim()).map(/** @returns {[string, string]} */ line => {
+    const [name = '', ...rest] = line.split('=');
+    return [name.trim(), rest.join('=').trim()];
+  }),
+];
+
+/** @param {string} name */
+export function topicScreen(name) {
+  // A name comes before all longer names that begin with it.
+  const measured = query('GET /v1/summaries/topics', {prefix: name, limit: 1, internal: true}, {everyMs: 3_000});
+  const summary = measured.data?.topics.find(each => each.name === name);
+  const described = query('GET /v1/topics/{topic}', {topic: name}, {everyMs: measured.data && !summary ? 2_000 : 15_000});
+  const topic = described.data?.topic;
+  // Without a majority, a node that has users refuses the description. It still gives the summary and the diagnosis.
+  if (!topic && (!summary || described.error?.passing === false)) {
+    return html`${heading(name)}<div class="panel">${loaded(described, () => '')}</div>`;
+  }
+  const size = topic && html`<span>${plural(topic.partitions.length, 'partition')} of ${plural(topic.replicationFactor, 'replica')}</span>`;
+  const shape = html`${summary ? health(summary.health) : nothing}${size}`;
+  const actions = html`
+    <a class="button" href=${link(['records'], {topic: name})}>${icon('records')}Records</a>
+    ${!topic || name.startsWith('@') ? nothing : html`${alter(topic)}${remove(topic)}`}`;
+  return html`
+    ${heading(name, {about: shape, actions})}
+    <div class="panel">${loaded(measured, () => summary && numbers(summary))}</div>
+    ${summary && summary.health !== 'HEALTH_HEALTHY' ? diagnosis(name) : nothing}
+    ${partitionList('Partitions', {topic: name})}
+    ${panel('Settings', loaded(described, () => topic && settings(topic)))}`;
+}
+
+/** @param {Api['TopicSummary']} summary */
+function numbers(summary) {
+  const lacking = summary.unmeasuredPartitions > 0 && `without ${plural(summary.unmeasuredPartitions, 'silent partition')}`;
+  return figures([
+    {label: 'Records', value: count(summary.records), note: lacking || 'that are kept'},
+    {label: 'Size', value: bytes(summary.bytes), note: lacking || 'of one copy'},
+    {label: 'Records/s', value: about(summary.appendRecordsPerSecond), note: `${bytes(summary.appendBytesPerSecond)}/s`},
+    {label: 'Retention', value: retention(summary.config)},
+  ]);
+}
+
+/** @param {string} topic */
+const diagnosis = topic => panel('Diagnosis', loaded(query('GET /v1/explain', {topic}), ({explanations: [worst]}) => worst && explained(worst)), {note: 'Of the worst partition'});
+
+/** @param {Api['Topic']} topic */
+const settings = ({settings: own, defaultSettings, settingNotes}) => table({
+  label: 'Settings',
+  rows: Object.entries({...defaultSettings, ...own}).toSorted(([a], [b]) => a.localeCompare(b)),
+  key: ([name]) => name,
+  columns: [
+    {title: 'Name', cell: ([name]) => html`<code>${name}</code>`},
+    {title: 'Value', cell: ([, value]) => html`<code>${value}</code>`},
+    {title: 'Source', cell: ([name]) => (Object.hasOwn(own, name) ? tag('this topic', 'accent') : html`<span class="muted">default</span>`)},
+    {title: 'Note', kind: 'wide', cell: ([name]) => settingNotes[name] ?? none},
+  ],
+});
+
+/** @param {Api['Topic']} topic */
+function alter({name: topic, partitions, replicationFactor, settings: present}) {
+  /** Only what has changed is sent. @param {string} text @param {number} was */
+  const changed = (text, was) => (Number(text) === was ? undefined : Number(text));
+  return actionButton({
+    label: 'Change',
+    title: `Change ${topic}`,
+    right: {operation: 'alter', topic},
+    rightFor: value => (givenSettings(value, present).some(([name]) => /^(retention|cleanup)\./.test(name)) ? {operation: 'delete', topic} : undefined),
+    fields: [
+      {name: 'partitions', label: 'Partitions', value: String(partitions.length), required: true, pattern: '\\d+', hint: 'The number can only grow.', half: true},
+      {name: 'replicas', label: 'Replicas', value: String(replicationFactor), required: true, pattern: '\\d+', hint: 'An odd number.', half: true},
+      ...RETENTION_FIELDS.map(field => ({...field, value: present[field.name]})),
+      {name: 'more', label: 'Other settings', type: 'lines', placeholder: 'max.batch.bytes=1MiB', hint: 'One NAME=VALUE in each line. An empty value restores the default.'},
+    ],
+    route: 'PATCH /v1/topics/{topic}',
+    request: value => ({
+      topic,
+      groupId: partitions[0]?.groupId,
+      partitions: changed(value('partitions'), partitions.length),
+      replicationFactor: changed(value('replicas'), replicationFactor),
+      settings: Object.fromEntries(givenSettings(value, present)),
+    }),
+    command: value => quorate('topic alter', [topic], {
+      partitions: changed(value('partitions'), partitions.length),
+      replicas: changed(value('replicas'), replicationFactor),
+      set: givenSettings(value, present).map(setting => setting.join('=')),
+    }),
+    done: () => `Changed the topic ${topic}.`,
+  });
+}
+
+/** @param {Api['Topic']} topic */
+const remove = ({name: topic, partitions}) => actionButton({
+  label: 'Delete',
+  title: `Delete ${topic}`,
+  about: 'This deletes the topic and all of its records, for good.',
+  right: {operation: 'delete', topic},
+  danger: true,
+  confirm: topic,
+  route: 'DELETE /v1/topics/{topic}',
+  request: () => ({topic, groupId: partitions[0]?.groupId}),
+  command: () => quorate('topic delete', [topic]),
+  done: () => {
+    go(link(['topics']));
+    return `Deleted the topic ${topic}.`;
+  },
+});

@@ -1,0 +1,102 @@
+// Gives each test an empty page, and holds every page to the rules that apply to all screens.
+import assert from 'node:assert/strict';
+import {after, it} from 'node:test';
+import axe from 'axe-core';
+import {launchBrowser} from '../../tools/browser.js';
+import {PATIENCE} from './fixtures.js';
+
+const PATIENCE_MS = 30_000 * PATIENCE;
+const WIDE = {width: 1280, height: 860};
+const PHONE = {width: 360, height: 740};
+const RULES = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'];
+
+const browser = await launchBrowser();
+after(() => browser.close());
+
+// The authority of a dev cluster is new at each start, and Chromium takes authorities only from the user's own database.
+const profile = await browser.newContext({reducedMotion: 'reduce', ignoreHTTPSErrors: true});
+profile.setDefaultTimeout(PATIENCE_MS);
+// A new window costs more than most tests, so they share one.
+const tab = await profile.newPage();
+const breaches = [];
+let ownOrigin;
+
+tab.on('request', request => {
+  const {origin} = new URL(request.url());
+  ownOrigin ??= origin;
+  if (origin !== ownOrigin) {
+    breaches.push(`request to ${origin}`);
+  }
+});
+tab.on('dialog', dialog => {
+  breaches.push(`${dialog.type()} with ${dialog.message()}`);
+  void dialog.dismiss();
+});
+tab.on('pageerror', error => breaches.push(error.stack));
+// The shell catches the error of a screen, and logs it. Chromium's own messages, as of a refused call, have no arguments.
+tab.on('console', message => message.type() === 'error' && message.args().length > 0 && breaches.push(message.text()));
+await tab.addInitScript(() => addEventListener('securitypolicyviolation', event => console.error(`violation of ${event.effectiveDirective}`)));
+
+/**
+ * A test that gets an empty page, without a login. It also fails if the page breaks the content security policy, asks an origin
+ * other than that of its first address, opens an alert, or throws. The second argument of `story` lists these breaches.
+ */
+export const inBrowser = (name, story) => it(name, async test => {
+  breaches.length = 0;
+  ownOrigin = undefined;
+  await tab.setViewportSize(WIDE);
+  try {
+    await story(tab, breaches);
+    assert.deepEqual(breaches, []);
+  } catch (failure) {
+    test.diagnostic(`${tab.url()} shows:\n${(await tab.locator('body').ariaSnapshot().catch(String)).slice(0, 10_000)}`);
+    throw failure;
+  } finally {
+    await Promise.all(profile.pages().map(page => (page === tab ? page.goto('about:blank') : page.close())));
+    await Promise.all([profile.clearCookies(), tab.unrouteAll()]);
+  }
+});
+
+/** Waits until a visible element within `place` has the text. A string must appear character for character. */
+export function see(place, text) {
+  const exactly = typeof text === 'string' ? new RegExp(text.replace(/[^\w\s]/g, char => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)) : text;
+  return place.getByText(exactly).filter({visible: true}).first().waitFor();
+}
+
+/** Waits until no part of the screen is loading any more. */
+export const loaded = page => page.getByLabel('Loading', {exact: true}).first().waitFor({state: 'detached'});
+
+export const press = (place, name) => place.getByRole('button', {name, exact: true}).click();
+
+export const follow = (place, name) => place.getByRole('link', {name, exact: true}).first().click();
+
+export const heading = (page, name) => page.getByRole('heading', {name, exact: true});
+
+export const table = (page, name) => page.getByRole('table', {name, exact: true});
+
+/** The value that stands behind a name in a list of figures or facts. */
+export const valueOf = (place, name) => place.getByRole('term').filter({hasText: new RegExp(`^${name}$`)}).locator('+ dd');
+
+/** What axe finds on the present screen, in both themes, wide and on a phone. Scrolling sideways counts too. */
+export async function barriers(page) {
+  await loaded(page);
+  if (!await page.evaluate(() => 'axe' in window)) {
+    await page.evaluate(axe.source);
+  }
+  const found = [];
+  for (const viewport of [PHONE, WIDE]) {
+    await page.setViewportSize(viewport);
+    for (const colorScheme of ['dark', 'light']) {
+      await page.emulateMedia({colorScheme});
+      const here = await page.evaluate(async runOnly => {
+        const {violations} = await window.axe.run({runOnly, resultTypes: ['violations'], preload: false});
+        const sideways = document.documentElement.scrollWidth > document.documentElement.clientWidth ? ['the page scrolls sideways'] : [];
+        return [...sideways, ...violations.map(({id, nodes: [first]}) => `${id}: ${first.html} ${first.failureSummary}`)];
+      }, RULES);
+      found.push(...here.map(barrier => `${viewport.width} px, ${colorScheme}, ${barrier}`));
+    }
+  }
+  return found;
+}
+
+export const assertAccessible = async page => assert.deepEqual(await barriers(page), []);

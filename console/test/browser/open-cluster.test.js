@@ -1,0 +1,467 @@
+// The console of three nodes without a login. The tests share the cluster, so those that kill nodes come last.
+import assert from 'node:assert/strict';
+import {readFile} from 'node:fs/promises';
+import {after, before, describe} from 'node:test';
+import {startCluster} from '../../tools/cluster.js';
+import {assertAccessible, barriers, follow, heading, inBrowser, loaded, press, see, table, valueOf} from './browser.js';
+import {createTopic, join, killAllBut, markup, postFrom, QUICK_START, serveSite} from './fixtures.js';
+
+let cluster;
+let site;
+
+before(async () => {
+  site = await serveSite();
+  // Heartbeats wait behind a batch. Beside two browsers, one of 16 MiB can take longer than the default election timeout.
+  const largeBatches = ['--set', 'limits.max_batch_bytes=16MiB', '--set', 'raft.election_timeout_ticks=75'];
+  cluster = await startCluster([...QUICK_START, '--topic', 'orders:9', ...largeBatches]);
+  const records = [{key: 'ann', value: {total: 12.5, paid: true}, headers: [{name: 'source', value: 'shop'}]}, {value: 'plain text'}];
+  await cluster.call('POST /v1/topics/orders/partitions/0/records', {records});
+  await cluster.call('POST /v1/groups/billing/offsets', {offsets: [{topic: 'orders', partition: 0, offset: 1}]});
+  await join(cluster, {group: 'billing', memberId: 'first', client: 'billing service', topic: 'orders'});
+});
+
+after(() => Promise.all([site?.stop(), cluster?.stop()]));
+
+const open = (page, path, params) => page.goto(`${cluster.address}#/${path}${params ? `?${new URLSearchParams(params)}` : ''}`);
+
+const health = (page, word) => page.getByRole('banner').getByRole('link', {name: word, exact: true}).waitFor();
+
+/** The name of each screen, its address, and what shows that its data has arrived. */
+const SCREENS = [
+  ['the overview', '', page => table(page, 'Busiest topics')],
+  ['the timeline of the cluster', 'timeline', page => heading(page, 'Events')],
+  ['the timeline of a partition', 'timeline?topic=orders&partition=0', page => table(page, 'Generations')],
+  ['the list of topics', 'topics', page => table(page, 'Topics')],
+  ['a topic', 'topics/orders', page => table(page, 'Partitions')],
+  ['a partition', 'topics/orders/0', page => table(page, 'Replicas')],
+  ['the records of a topic', 'records?topic=orders', page => table(page, 'Records')],
+  ['a record beside a tail', 'records?topic=orders&from=tail&record=0-0', page => page.getByRole('group', {name: 'Value', exact: true})],
+  ['the list of groups', 'groups', page => table(page, 'Consumer groups')],
+  ['a group', 'groups/billing', page => table(page, 'Partitions')],
+  ['the members of a group', 'groups/billing?view=members', page => table(page, 'Members')],
+  ['the list of nodes', 'nodes', page => table(page, 'Nodes')],
+  ['a node', 'nodes/1', page => heading(page, 'Details')],
+  ['the settings of a node', 'nodes/1?view=settings&name=limits', page => table(page, 'Settings')],
+  ['access without users', 'access', page => page.getByText('No users yet')],
+  ['faults without a writer', 'faults', page => page.getByText('No records are being written')],
+];
+
+describe('the checks of every screen', () => {
+  inBrowser('axe finds a button without a name, and a text that is hard to read in only one theme and width', async page => {
+    await open(page, 'no-such-screen');
+    await see(page, 'The console has no such screen');
+
+    await page.evaluate(() => {
+      const sheet = new CSSStyleSheet();
+      sheet.replaceSync('@media (prefers-color-scheme: dark) and (width < 400px) { h1 { color: #333 } }');
+      document.adoptedStyleSheets = [sheet];
+      document.querySelector('main').append(document.createElement('button'));
+    });
+
+    assert.deepEqual((await barriers(page)).map(barrier => barrier.split(':')[0]), [
+      '360 px, dark, button-name', '360 px, dark, color-contrast', '360 px, light, button-name', '1280 px, dark, button-name', '1280 px, light, button-name',
+    ]);
+  });
+
+  inBrowser('the policy stops a script that writes HTML, and the violation is noticed', async (page, breaches) => {
+    await open(page, '');
+    const noticed = page.waitForEvent('console', message => message.text().startsWith('violation'));
+
+    await assert.rejects(page.evaluate(text => (document.body.innerHTML = text), markup('body')), /TrustedHTML/);
+
+    await noticed;
+    assert.deepEqual(breaches.splice(0), ['violation of require-trusted-types-for']);
+  });
+
+  inBrowser('a request to another origin is noticed', async (page, breaches) => {
+    await page.goto(site.address);
+
+    await page.evaluate(url => fetch(url).catch(() => {}), cluster.address);
+
+    assert.deepEqual(breaches.splice(0), [`request to ${new URL(cluster.address).origin}`]);
+  });
+});
+
+describe('each screen passes axe in both themes and two widths', () => {
+  inBrowser('the screens of a healthy cluster', async page => {
+    const found = [];
+
+    for (const [name, path, content] of SCREENS) {
+      await open(page, path);
+      await content(page).waitFor();
+      found.push(...(await barriers(page)).map(barrier => `${name}: ${barrier}`));
+    }
+
+    assert.deepEqual(found, []);
+  });
+
+  inBrowser('the dialog of an action', async page => {
+    await open(page, 'topics');
+    await press(page, 'Create topic');
+    await see(page.getByRole('dialog'), 'quorate topic create NAME');
+
+    await assertAccessible(page);
+  });
+
+  inBrowser('the dialog that finds a name', async page => {
+    await open(page, 'topics');
+    await press(page, 'Find');
+    await page.getByRole('option', {name: 'orders'}).waitFor();
+
+    await assertAccessible(page);
+  });
+});
+
+describe('the size of the console', () => {
+  inBrowser('a visit of all screens loads at most 200 KB of files from a node, with their headers', async page => {
+    const address = cluster.addressOfNode(1);
+    const files = [];
+    const note = request => request.url().startsWith(address) && files.push(request);
+    await (await page.context().newCDPSession(page)).send('Network.clearBrowserCache');
+    page.on('request', note);
+
+    for (const [, path, content] of SCREENS.filter(([, each]) => each !== 'faults')) {
+      await page.goto(`${address}#/${path}`);
+      await content(page).waitFor();
+    }
+
+    page.off('request', note);
+    const bytes = (await Promise.all(files.map(file => file.sizes()))).reduce((sum, size) => sum + size.responseHeadersSize + size.responseBodySize, 0);
+    console.log(`the console loads ${files.length} files with ${bytes} bytes`);
+    assert.ok(bytes > 20_000 && bytes <= 200_000);
+  });
+});
+
+describe('markup stays text', () => {
+  const group = markup('group');
+
+  before(async () => {
+    await createTopic(cluster, 'markup', [
+      {key: markup('key'), value: markup('value'), headers: [{name: markup('name'), value: markup('header')}]},
+      {value: {[markup('field')]: markup('string')}},
+      {value: 'see https://127.0.0.1/ for \u202egpj.exe \u001b[31m'},
+    ]);
+    await join(cluster, {group, memberId: '<b>member</b>', client: markup('client'), topic: 'markup'});
+    await join(cluster, {group, memberId: markup('id'), instanceId: markup('instance'), topic: 'markup'});
+  });
+
+  inBrowser('in the key, value and headers of a record', async page => {
+    await open(page, 'records', {topic: 'markup'});
+    await see(table(page, 'Records'), markup('key'));
+    await see(table(page, 'Records'), markup('value'));
+
+    await follow(page, '0@0');
+
+    for (const word of ['key', 'value', 'name', 'header']) {
+      await see(page.getByRole('region', {name: 'markup/0@0'}), markup(word));
+    }
+  });
+
+  inBrowser('in the names and strings of JSON', async page => {
+    await open(page, 'records', {topic: 'markup', record: '0-1'});
+
+    const shown = await page.getByRole('group', {name: 'Value', exact: true}).textContent();
+
+    assert.equal(shown, JSON.stringify({[markup('field')]: markup('string')}, null, 2));
+  });
+
+  inBrowser('an address in a value is no link, and control and direction characters are escapes', async page => {
+    await open(page, 'records', {topic: 'markup', record: '0-2'});
+    const value = page.getByRole('group', {name: 'Value', exact: true});
+
+    assert.equal(await value.textContent(), String.raw`see https://127.0.0.1/ for \u202egpj.exe \u001b[31m`);
+    assert.equal(await page.getByRole('link', {name: 'https:'}).count(), 0);
+  });
+
+  inBrowser('in a record that is typed into the console', async page => {
+    await open(page, 'records', {topic: 'markup'});
+    await press(page, 'Append');
+    const dialog = page.getByRole('dialog');
+
+    await dialog.getByRole('textbox', {name: 'Value', exact: true}).fill(markup('typed'));
+    await see(dialog.getByRole('code'), '<b>typed</b>');
+    await press(dialog, 'Append');
+
+    await see(table(page, 'Records'), markup('typed'));
+  });
+
+  inBrowser('in the names of a group, its members and their clients', async page => {
+    await open(page, 'groups');
+    await follow(page, group);
+    await heading(page, group).waitFor();
+
+    await follow(page, 'Members');
+
+    for (const text of ['<b>member</b>', markup('instance'), markup('client')]) {
+      await see(table(page, 'Members'), text);
+    }
+    await page.getByTitle(markup('id'), {exact: true}).first().waitFor();
+    assert.equal(await page.title(), `${group} · Groups · Quorate`);
+    await press(page, 'Delete');
+    await page.getByRole('dialog', {name: `Delete ${group}`}).getByLabel(`Type ${group} to confirm`).waitFor();
+  });
+
+  inBrowser('in the events of the nodes', async page => {
+    await open(page, 'timeline', {kinds: 'groups'});
+
+    await see(page, `member <b>member</b> joined group "${group}"`);
+  });
+
+  inBrowser('in a name that is found by keyboard', async page => {
+    await open(page, 'nodes');
+    await table(page, 'Nodes').waitFor();
+
+    await page.keyboard.press('/');
+    await page.keyboard.insertText(group);
+    await page.getByRole('option', {name: group}).waitFor();
+    await page.keyboard.press('Enter');
+
+    await heading(page, group).waitFor();
+  });
+
+  inBrowser('in an address that somebody has sent', async page => {
+    await open(page, `topics/${encodeURIComponent(markup('topic'))}`);
+    await heading(page, markup('topic')).waitFor();
+    await loaded(page);
+
+    await open(page, 'topics', {prefix: markup('prefix')});
+    await see(page, `No topic begins with “${markup('prefix')}”`);
+
+    await open(page, 'records', {topic: 'markup', key: markup('key')});
+    await see(page, '1 found');
+    assert.equal(await page.getByLabel('Key is').inputValue(), markup('key'));
+  });
+});
+
+describe('numbers of 64 bits stay exact', () => {
+  const value = '{"id":9007199254740993,"most":18446744073709551615}';
+  const timestampMs = '9007199254740993';
+
+  before(() => createTopic(cluster, 'numbers', [{value, timestampMs}]));
+
+  inBrowser('in the JSON and the timestamp of a record, and in its copy', async page => {
+    await open(page, 'records', {topic: 'numbers', record: '0-0'});
+    await see(valueOf(page, 'Timestamp'), timestampMs);
+    assert.equal(await page.getByRole('group', {name: 'Value', exact: true}).textContent(), '{\n  "id": 9007199254740993,\n  "most": 18446744073709551615\n}');
+
+    await press(page, 'Append again');
+    await press(page.getByRole('dialog'), 'Append again');
+
+    await see(page, 'Appended numbers/0@1.');
+    const {records: [, copy]} = await cluster.call('GET /v1/topics/numbers/search');
+    assert.deepEqual([copy.value, copy.timestampMs], [value, timestampMs]);
+  });
+
+  inBrowser('in the offset of a group, and in the link to its records', async page => {
+    await cluster.call('POST /v1/groups/far-ahead/offsets', {offsets: [{topic: 'numbers', partition: 0, offset: '9007199254740993'}]});
+    await open(page, 'groups/far-ahead');
+
+    await follow(page, '9,007,199,254,740,993');
+
+    assert.equal(await page.getByRole('textbox', {name: 'Offset'}).inputValue(), '9007199254740993');
+  });
+});
+
+describe('a value of 16 MiB leaves the page responsive, because only a part of it is drawn', () => {
+  // A batch has 16 MiB at most, with its own header.
+  const size = (16 << 20) - 1_024;
+  const cases = [
+    {name: 'JSON on one line', topic: 'large-json', bytes: Buffer.from(`[${'1,'.repeat(size / 2 - 2)}22]`), first: '[\n  1,\n  1,', last: '1,1,22]'},
+    {name: 'bytes that are no text', topic: 'large-bytes', bytes: Buffer.alloc(size, '00ff1b80', 'hex'), first: '000000  00 ff 1b 80', last: 'fffbf8  00 ff 1b 80'},
+  ];
+
+  async function assertDrawnInPart(page) {
+    const drawn = await page.evaluate(() => ({elements: document.querySelectorAll('*').length, characters: document.body.textContent.length}));
+    assert.ok(drawn.elements < 10_000 && drawn.characters < 500_000, JSON.stringify(drawn));
+  }
+
+  for (const {name, topic, bytes, first, last} of cases) {
+    inBrowser(`${name}: the list is small, each part can be read, and the download is whole`, async page => {
+      await createTopic(cluster, topic, [{valueBase64: bytes.toString('base64')}]);
+      const shown = text => page.getByLabel('Value', {exact: true}).filter({hasText: text}).waitFor();
+
+      const [list] = await Promise.all([page.waitForResponse(/\/search\?/), open(page, 'records', {topic})]);
+      assert.ok((await list.body()).length < 10_000);
+
+      await follow(page, '0@0');
+      await shown(first);
+      await press(page, 'Load all 16 MiB');
+      await see(page, 'Part 1 of 512');
+      await assertDrawnInPart(page);
+
+      await press(page, 'Next part');
+      await see(page, 'Part 2 of 512');
+      await open(page, 'records', {topic, record: '0-0', part: 512});
+      await shown(last);
+      await assertDrawnInPart(page);
+
+      const [download] = await Promise.all([page.waitForEvent('download'), press(page, 'Save the value')]);
+      assert.ok(bytes.equals(await readFile(await download.path())));
+    });
+  }
+});
+
+describe('an answer that is lacking or late', () => {
+  const refuse = (reason, message) => route => route.fulfill({status: 503, json: {error: {reason, message, retryable: true}}});
+
+  inBrowser('a dialog sends a change again that has met no leader, but not one whose outcome is unknown', async page => {
+    await open(page, 'topics/orders/1');
+    await press(page, 'Move');
+    const dialog = page.getByRole('dialog');
+    await page.route('**/v1/cluster/changes', refuse('LEADERSHIP_LOST', 'the leader was replaced'), {times: 1});
+    await page.route('**/v1/cluster/changes', refuse('NO_LEADER', 'there is no leader'), {times: 1});
+
+    await press(dialog, 'Move');
+
+    await see(dialog, 'The leader was replaced. The change may have been made all the same.');
+  });
+
+  inBrowser('a list whose new filter gets no answer does not show the rows of the old one', async page => {
+    await open(page, 'topics');
+    await table(page, 'Topics').waitFor();
+    await page.route(/prefix=zz/, refuse('NO_LEADER', 'there is no leader'));
+
+    await page.getByLabel('Name begins with').fill('zz');
+
+    await see(page, 'There is no leader. The console keeps trying.');
+    assert.equal(await table(page, 'Topics').count(), 0);
+  });
+});
+
+describe('another site', () => {
+  inBrowser('cannot make the browser create a topic or kill a node', async page => {
+    const tab = await page.context().newPage();
+    const attempts = [
+      [new URL('/v1/topics', cluster.addressOfNode(1)), {topic: 'forged'}],
+      [new URL('/v1/topics', cluster.address), {topic: 'forged'}],
+      [new URL('/v1/dev/kill', cluster.address), {nodeId: 1}],
+    ];
+
+    for (const [url, request] of attempts) {
+      await tab.goto(site.address);
+      assert.deepEqual(await postFrom(tab, url, request), {status: 403, reason: 'FORBIDDEN'});
+    }
+
+    await assert.rejects(cluster.call('GET /v1/topics/forged'), /UNKNOWN_TOPIC/);
+    assert.deepEqual((await cluster.call('GET /v1/dev')).nodes.map(node => node.state), ['running', 'running', 'running']);
+  });
+
+  inBrowser('cannot put the console into a frame, but may link to it', async page => {
+    const tab = await page.context().newPage();
+    await tab.goto(site.address);
+
+    await tab.setContent(`<iframe src="${cluster.address}#/faults"></iframe><a href="${cluster.address}#/faults">Console</a>`);
+    assert.match(tab.frames()[1].url(), /^chrome-error:/);
+
+    await follow(tab, 'Console');
+    await heading(tab, 'Faults').waitFor();
+  });
+});
+
+describe('a newcomer', () => {
+  const writerReaches = (page, readBack) =>
+    page.waitForResponse(async response => response.url().endsWith('/v1/dev') && (await response.json()).writer.readBack >= readBack);
+
+  /** Waits for the kill and for the election that follows it. */
+  async function election(page) {
+    const KILL = /Killed node (\d), which led dev-writer\/0 in generation (\d+)/;
+    const [, victim, old] = KILL.exec(await page.getByText(KILL).textContent());
+    const earlier = Array.from({length: Number(old)}, (_, at) => at + 1).join('|');
+    const won = new RegExp(`Node [^${victim}] won generation (?!(?:${earlier})\\b)(\\d+)`);
+    const [, generation] = won.exec(await page.getByText(won).first().textContent());
+    return {victim, generation};
+  }
+
+  /** Lets the new leader take records, and stops the writer. */
+  async function assertNothingLost(page) {
+    await writerReaches(page, (await cluster.call('GET /v1/dev')).writer.sent + 1);
+    await press(page, 'Stop the writer');
+    await page.getByRole('button', {name: 'Start the writer'}).waitFor();
+    assert.deepEqual([await valueOf(page, 'Lost').innerText(), await valueOf(page, 'Duplicated').innerText()], ['0', '0']);
+  }
+
+  inBrowser('opens the printed address, starts the writer, kills the leader, and finds the new generation, its cause and 0 lost', async page => {
+    await page.goto(cluster.address);
+    await heading(page, 'Healthy').waitFor();
+    await follow(page, 'Faults');
+    await press(page, 'Start the writer');
+    await writerReaches(page, 50);
+
+    await press(page, 'Kill the leader');
+
+    const {victim, generation} = await election(page);
+    // Both survivors may stand at the same moment.
+    await see(page, /The connection with the leader broke|An earlier election had no winner/);
+    await see(page, `lost the connection with node ${victim}`);
+    await assertNothingLost(page);
+    await health(page, 'Degraded');
+    await assertAccessible(page);
+
+    await page.getByRole('link', {name: `Election of generation ${generation}:`}).click();
+    await table(page, 'Generations').getByRole('link', {name: `Generation ${generation}`, exact: true}).waitFor();
+
+    await follow(page, 'Faults');
+    await press(page, `Restart node ${victim}`);
+    await health(page, 'Healthy');
+  });
+
+  inBrowser('needs only the button of the overview to see an election under load', async page => {
+    await page.goto(cluster.address);
+    await heading(page, 'Healthy').waitFor();
+
+    await press(page, 'Kill the leader');
+
+    await election(page);
+    await assertNothingLost(page);
+  });
+});
+
+describe('without a majority', () => {
+  let survivor;
+
+  before(async () => ([survivor] = await killAllBut(cluster, 1)));
+
+  inBrowser('the overview of the last node names the outage and the silent nodes', async page => {
+    await page.goto(cluster.addressOfNode(survivor));
+
+    await heading(page, 'Unavailable').waitFor();
+    await heading(page, 'Findings').waitFor();
+    await see(page, `No report from nodes ${[1, 2, 3].filter(id => id !== survivor).join(' and ')}`);
+    await assertAccessible(page);
+  });
+
+  inBrowser('a partition shows that it has no leader, and which replicas are silent', async page => {
+    await open(page, 'topics/orders/0');
+
+    await see(valueOf(page, 'Leader'), 'None');
+    assert.equal(await table(page, 'Replicas').getByText('No report').count(), 2);
+    await assertAccessible(page);
+  });
+
+  inBrowser('records are refused, unless the user chooses a replica that may lag', async page => {
+    await open(page, 'records', {topic: 'orders', partition: 0});
+
+    await follow(page, 'Read from a replica that may lag');
+
+    await see(table(page, 'Records'), 'plain text');
+    await see(page, 'the newest records may be missing');
+  });
+
+  inBrowser('a topic of which no partition answers in time is not taken for an empty one', async page => {
+    await open(page, 'records', {topic: 'orders'});
+
+    await page.getByRole('link', {name: 'Read from a replica that may lag'}).waitFor();
+    assert.equal(await page.getByText(/0 of .*0 records/).count(), 0);
+  });
+
+  inBrowser('when the last node dies too, the page keeps its answer and says how old that is', async page => {
+    await page.goto(cluster.addressOfNode(survivor));
+    await table(page, 'Nodes').waitFor();
+
+    await killAllBut(cluster, 0);
+
+    await heading(page, 'No answer').waitFor();
+    await see(page, new RegExp(`what node ${survivor} said \\d+ s ago`));
+    assert.ok(await table(page, 'Nodes').isVisible());
+  });
+});

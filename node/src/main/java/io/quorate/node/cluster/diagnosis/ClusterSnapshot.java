@@ -1,0 +1,534 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.diagnosis;
+
+import io.quorate.v1.Clock;
+import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.Disk;
+import io.quorate.v1.Group;
+import io.quorate.v1.Node;
+import io.quorate.v1.NodeStanding;
+import io.quorate.v1.NodeState;
+import io.quorate.v1.Partition;
+import io.quorate.v1.ReplicaRole;
+import io.quorate.v1.Scrub;
+import io.quorate.v1.Topic;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The state of a cluster, merged from the answers of its nodes. If they differ, the higher generation is right.
+ *
+ * @param nodes      by id
+ * @param metadata   the group that keeps the registry of topics
+ * @param partitions by topic and number
+ * @param upgrade    the progress of an upgrade to a newer release
+ */
+public record ClusterSnapshot(
+        String clusterId,
+        String version,
+        List<NodeView> nodes,
+        GroupView metadata,
+        List<GroupView> partitions,
+        Upgrade upgrade) {
+
+    /** The state of a node, as seen from here and by its peers. */
+    public enum State {
+        UP,
+        /** It answers neither here nor to its peers. */
+        DOWN,
+        /** It answers here, but not to its peers. */
+        CUT_OFF,
+        /** It answers its peers, but not here. */
+        SILENT;
+
+        /** Whether its replicas can take part in a quorum. */
+        boolean isHeard() {
+            return this == UP || this == SILENT;
+        }
+    }
+
+    /**
+     * @param clientAddress     empty if unknown
+     * @param kafkaAddress      empty if unknown, or if the node has no such port
+     * @param zone              empty if unknown, or if the node has none
+     * @param lastContactMillis time since any answering node heard from it; empty: never
+     * @param leads             number of partitions that it leads
+     * @param disk              as reported by the node itself; empty if it did not answer
+     * @param scrub             its search for damage, as reported by the node itself; empty if it did not answer
+     * @param clock             as reported by the node itself; empty if it did not answer
+     * @param standing          added, leaving, removed or lost; empty for an ordinary member
+     * @param trouble           why a running node is not admitted, and the remedy; empty if it is admitted, or
+     *                          {@code standing} says why not
+     * @param version           of its release; empty if it did not answer
+     * @param commit            of its build; empty if it did not answer, or named none
+     */
+    public record NodeView(
+            int id,
+            String clientAddress,
+            String peerAddress,
+            String kafkaAddress,
+            String zone,
+            State state,
+            OptionalLong lastContactMillis,
+            int leads,
+            Optional<DiskView> disk,
+            Optional<Scrub> scrub,
+            Optional<Clock> clock,
+            String standing,
+            String trouble,
+            String version,
+            String commit) {}
+
+    /**
+     * @param pendingMillis duration of the write or flush under way; 0 if there is none
+     * @param stalled       whether that is too long: the node lets others lead, if they can
+     * @param freeBytes     empty: not known yet
+     */
+    public record DiskView(long pendingMillis, boolean stalled, SpaceLevel space, OptionalLong freeBytes) {}
+
+    public enum SpaceLevel {
+        PLENTY,
+        LOW,
+        /** The node takes no appends. */
+        FULL
+    }
+
+    /**
+     * @param topic             empty for the metadata group
+     * @param leaderId          0 if there is no leader, or it cannot be reached
+     * @param replicas          ids of the nodes with a replica
+     * @param live              those of them that can take part in a quorum
+     * @param failures          by node: why its replica has failed
+     * @param quarantined       by node: the damage of its log, and the progress of the repair
+     * @param highWatermark     first offset that is not yet committed; empty if no replica answered
+     * @param moving            which replicas are on the move, as text; empty if none is
+     * @param uncommittedMillis how long entries have waited at the leader while none was committed; 0 if none waits
+     * @param lostLogOn         the readmitted nodes whose old disks had its majority, if no replica has an entry
+     */
+    public record GroupView(
+            String topic,
+            int partition,
+            int leaderId,
+            long generation,
+            List<Integer> replicas,
+            List<Integer> live,
+            Map<Integer, String> failures,
+            Map<Integer, String> quarantined,
+            OptionalLong highWatermark,
+            String moving,
+            long uncommittedMillis,
+            List<Integer> lostLogOn) {
+        /** A leader commits many times a second if there is something to commit. */
+        public static final long STUCK_MILLIS = 2_000;
+
+        /** Whether there is a leader, but appends wait in vain for their acknowledgement. */
+        public boolean commitsNothing() {
+            return uncommittedMillis >= STUCK_MILLIS;
+        }
+
+        public boolean hasLeader() {
+            return leaderId != 0;
+        }
+
+        /** Whether it has no leader and will get none, because no replica has its log. */
+        public boolean hasLostItsLog() {
+            return !hasLeader() && !lostLogOn.isEmpty();
+        }
+
+        public boolean hasQuorum() {
+            return live.size() > replicas.size() / 2;
+        }
+
+        public boolean isUnderReplicated() {
+            return live.size() < replicas.size();
+        }
+
+        /** Whether appends and default reads are served. */
+        public boolean isServed() {
+            return hasQuorum() && hasLeader() && !commitsNothing();
+        }
+
+        /** Its state in a few words; empty if there is nothing to say. */
+        public String remark() {
+            if (!hasQuorum()) {
+                return "no quorum";
+            }
+            if (!hasLeader()) {
+                return hasLostItsLog() ? "no replica has the log" : "no leader yet";
+            }
+            String remark = isUnderReplicated() ? "under-replicated" : "";
+            return remark + (remark.isEmpty() || moving.isEmpty() ? "" : ", ") + moving;
+        }
+
+        /** For example "demo/0". */
+        public String name() {
+            return topic.isEmpty() ? "metadata" : topic + "/" + partition;
+        }
+    }
+
+    public Optional<NodeView> node(int id) {
+        return nodes.stream().filter(node -> node.id() == id).findFirst();
+    }
+
+    public Optional<GroupView> partition(String topic, int partition) {
+        return partitions.stream()
+                .filter(group -> group.topic().equals(topic) && group.partition() == partition)
+                .findFirst();
+    }
+
+    /**
+     * Whether everything is served, and these nodes have all of their replicas. Other nodes may have been added, and
+     * need not run.
+     */
+    public boolean isSettledOn(Set<Integer> own) {
+        return Stream.concat(Stream.of(metadata), partitions.stream())
+                .allMatch(group -> group.hasLeader()
+                        && !group.commitsNothing()
+                        && group.replicas().stream().filter(own::contains).allMatch(group.live()::contains));
+    }
+
+    /** @param answers at least one, of different nodes */
+    public static ClusterSnapshot of(Collection<DescribeClusterResponse> answers) {
+        return of(answers, Set.of());
+    }
+
+    /** @param unasked nodes that cannot answer although they run; they are up if a peer hears them */
+    public static ClusterSnapshot of(Collection<DescribeClusterResponse> answers, Set<Integer> unasked) {
+        return new Merge(answers, unasked).snapshot();
+    }
+
+    public ClusterSnapshot withPartitions(List<GroupView> others) {
+        return new ClusterSnapshot(clusterId, version, nodes, metadata, others, upgrade);
+    }
+
+    /** The topics of users, and the internal ones, whose partitions need leaders and replicas too. */
+    public static List<Topic> topicsIn(DescribeClusterResponse answer) {
+        return Stream.concat(answer.getTopicsList().stream(), answer.getInternalTopicsList().stream())
+                .toList();
+    }
+
+    private static DiskView disk(Disk disk) {
+        return new DiskView(
+                disk.getPendingMs(),
+                disk.getStalled(),
+                switch (disk.getSpace()) {
+                    case DISK_SPACE_LOW -> SpaceLevel.LOW;
+                    case DISK_SPACE_FULL -> SpaceLevel.FULL;
+                    default -> SpaceLevel.PLENTY;
+                },
+                disk.hasFreeBytes() ? OptionalLong.of(disk.getFreeBytes()) : OptionalLong.empty());
+    }
+
+    /** One node's opinion on which node leads a group. */
+    private record Claim(long generation, int leaderId) {
+        boolean beats(Claim other) {
+            return generation > other.generation
+                    || generation == other.generation && leaderId != 0 && other.leaderId == 0;
+        }
+    }
+
+    private static final class Merge {
+        private static final Claim NO_CLAIM = new Claim(0, 0);
+
+        private final List<DescribeClusterResponse> answers;
+        private final Map<Integer, State> states = new TreeMap<>();
+        private final Set<Integer> lost = new TreeSet<>();
+
+        private final Set<Integer> unasked;
+
+        /** The replicas that the nodes report, by node and group id. */
+        private final Map<Integer, Map<Long, Group>> reported = new TreeMap<>();
+
+        Merge(Collection<DescribeClusterResponse> answers, Set<Integer> unasked) {
+            this.unasked = unasked;
+            for (DescribeClusterResponse answer : answers) {
+                Map<Long, Group> groups = new LinkedHashMap<>();
+                answer.getLocalGroupsList().forEach(group -> groups.put(group.getGroupId(), group));
+                groups.put(answer.getMetadata().getGroupId(), answer.getMetadata());
+                reported.put(answer.getNodeId(), groups);
+            }
+            // A node outside the metadata group knows least, so its answer comes last.
+            this.answers = answers.stream()
+                    .sorted(Comparator.comparing(
+                            answer -> answer.getMetadata().getRole() == ReplicaRole.REPLICA_ROLE_FAILED))
+                    .toList();
+            for (Node node : this.answers.get(0).getNodesList()) {
+                states.put(node.getNodeId(), stateOf(node.getNodeId()));
+            }
+            for (DescribeClusterResponse answer : this.answers) {
+                // Some nodes may not know yet that this one asks to be readmitted.
+                answer.getNodesList().stream()
+                        .filter(node -> node.getStanding() == NodeStanding.NODE_STANDING_LOST)
+                        .filter(node -> node.getState() == NodeState.NODE_STATE_UP)
+                        .forEach(node -> lost.add(node.getNodeId()));
+            }
+        }
+
+        ClusterSnapshot snapshot() {
+            DescribeClusterResponse first = answers.get(0);
+            List<Integer> voters = first.getNodesList().stream()
+                    .filter(node -> node.getStanding() != NodeStanding.NODE_STANDING_ADDED)
+                    .map(Node::getNodeId)
+                    .toList();
+            Partition nowhere = Partition.getDefaultInstance();
+            GroupView metadata = group("", nowhere, first.getMetadata().getGroupId(), voters, metadataClaim());
+            List<GroupView> partitions = partitions();
+            return new ClusterSnapshot(
+                    first.getClusterId(),
+                    first.getVersion(),
+                    nodes(partitions),
+                    metadata,
+                    partitions,
+                    Upgrade.of(answers));
+        }
+
+        private State stateOf(int id) {
+            boolean answered = false;
+            boolean hasWitness = false;
+            boolean heardByPeer = false;
+            for (DescribeClusterResponse answer : answers) {
+                if (answer.getNodeId() == id) {
+                    answered = true;
+                } else {
+                    hasWitness = true;
+                    heardByPeer |= answer.getNodesList().stream()
+                            .anyMatch(node -> node.getNodeId() == id && node.getState() == NodeState.NODE_STATE_UP);
+                }
+            }
+            if (answered) {
+                return heardByPeer || !hasWitness ? State.UP : State.CUT_OFF;
+            }
+            if (!heardByPeer) {
+                return State.DOWN;
+            }
+            return unasked.contains(id) ? State.UP : State.SILENT;
+        }
+
+        private List<NodeView> nodes(List<GroupView> partitions) {
+            List<NodeView> nodes = new ArrayList<>();
+            for (Node node : answers.get(0).getNodesList()) {
+                int id = node.getNodeId();
+                int leads = (int) partitions.stream()
+                        .filter(partition -> partition.leaderId() == id)
+                        .count();
+                nodes.add(new NodeView(
+                        id,
+                        address(id, Node::getClientAddress),
+                        node.getPeerAddress(),
+                        address(id, Node::getKafkaAddress),
+                        zone(id),
+                        stateOf(id),
+                        lastContact(id),
+                        leads,
+                        disk(id),
+                        scrub(id),
+                        clock(id),
+                        standing(node),
+                        trouble(id),
+                        ownAnswer(id).getVersion(),
+                        ownAnswer(id).getCommit()));
+            }
+            return nodes;
+        }
+
+        /** An empty answer if the node gave none. */
+        private DescribeClusterResponse ownAnswer(int id) {
+            return answers.stream()
+                    .filter(answer -> answer.getNodeId() == id)
+                    .findFirst()
+                    .orElse(DescribeClusterResponse.getDefaultInstance());
+        }
+
+        /** The reason why a node is not admitted. Its own answer is preferred. */
+        private String trouble(int id) {
+            return answers.stream()
+                    .sorted(Comparator.comparing(answer -> answer.getNodeId() != id))
+                    .flatMap(answer -> answer.getNodesList().stream())
+                    .filter(node -> node.getNodeId() == id && !node.getTrouble().isEmpty())
+                    .map(Node::getTrouble)
+                    .findFirst()
+                    .orElse("");
+        }
+
+        private String standing(Node node) {
+            if (lost.contains(node.getNodeId())) {
+                return "lost";
+            }
+            return switch (node.getStanding()) {
+                case NODE_STANDING_ADDED -> "added";
+                case NODE_STANDING_LEAVING -> "leaving";
+                case NODE_STANDING_REMOVED -> "removed";
+                case NODE_STANDING_LOST -> "lost";
+                default -> "";
+            };
+        }
+
+        private String address(int id, Function<Node, String> port) {
+            return answers.stream()
+                    .flatMap(answer -> answer.getNodesList().stream())
+                    .filter(node -> node.getNodeId() == id)
+                    .map(port)
+                    .filter(address -> !address.isEmpty())
+                    .findFirst()
+                    .orElse("");
+        }
+
+        /** The node's own answer counts, because its peers may still have the zone from before its restart. */
+        private String zone(int id) {
+            return ownAnswer(id).getNodesList().stream()
+                    .filter(node -> node.getNodeId() == id)
+                    .map(Node::getZone)
+                    .findFirst()
+                    .orElseGet(() -> address(id, Node::getZone));
+        }
+
+        private OptionalLong lastContact(int id) {
+            return answers.stream()
+                    .filter(answer -> answer.getNodeId() != id || answers.size() == 1)
+                    .flatMap(answer -> answer.getNodesList().stream())
+                    .filter(node -> node.getNodeId() == id && node.hasLastContactMs())
+                    .mapToLong(Node::getLastContactMs)
+                    .min();
+        }
+
+        private Optional<DiskView> disk(int id) {
+            return answers.stream()
+                    .filter(answer -> answer.getNodeId() == id && answer.hasDisk())
+                    .map(DescribeClusterResponse::getDisk)
+                    .map(ClusterSnapshot::disk)
+                    .findFirst();
+        }
+
+        private Optional<Scrub> scrub(int id) {
+            return answers.stream()
+                    .filter(answer -> answer.getNodeId() == id && answer.hasScrub())
+                    .map(DescribeClusterResponse::getScrub)
+                    .findFirst();
+        }
+
+        private Optional<Clock> clock(int id) {
+            return answers.stream()
+                    .filter(answer -> answer.getNodeId() == id && answer.hasClock())
+                    .map(DescribeClusterResponse::getClock)
+                    .findFirst();
+        }
+
+        private Claim metadataClaim() {
+            Claim best = NO_CLAIM;
+            for (DescribeClusterResponse answer : answers) {
+                Claim claim = new Claim(
+                        answer.getMetadata().getGeneration(),
+                        answer.getMetadata().getLeaderId());
+                best = claim.beats(best) ? claim : best;
+            }
+            return best;
+        }
+
+        /** The partitions that any node knows: a node that was down may not know the newest topic yet. */
+        private List<GroupView> partitions() {
+            Map<String, Map<Integer, Partition>> known = new TreeMap<>();
+            Map<Long, Claim> claims = new TreeMap<>();
+            for (DescribeClusterResponse answer : answers) {
+                for (Topic topic : topicsIn(answer)) {
+                    Map<Integer, Partition> ofTopic = known.computeIfAbsent(topic.getName(), name -> new TreeMap<>());
+                    for (Partition partition : topic.getPartitionsList()) {
+                        ofTopic.putIfAbsent(partition.getPartition(), partition);
+                        Claim claim = new Claim(partition.getGeneration(), partition.getLeaderId());
+                        claims.merge(partition.getGroupId(), claim, (a, b) -> b.beats(a) ? b : a);
+                    }
+                }
+            }
+            List<GroupView> partitions = new ArrayList<>();
+            known.forEach((topic, ofTopic) -> ofTopic.forEach((number, partition) -> partitions.add(group(
+                    topic,
+                    partition,
+                    partition.getGroupId(),
+                    partition.getReplicasList(),
+                    claims.getOrDefault(partition.getGroupId(), NO_CLAIM)))));
+            return partitions;
+        }
+
+        private GroupView group(String topic, Partition partition, long groupId, List<Integer> replicas, Claim claim) {
+            Map<Integer, String> failures = new TreeMap<>();
+            Map<Integer, String> quarantined = new TreeMap<>();
+            OptionalLong leaderMark = OptionalLong.empty();
+            OptionalLong highestMark = OptionalLong.empty();
+            long uncommittedMillis = 0;
+            Set<Integer> empty = new TreeSet<>();
+            for (DescribeClusterResponse answer : answers) {
+                Optional<Group> local = localGroup(answer, groupId);
+                if (local.isEmpty()) {
+                    continue;
+                }
+                if (local.get().getLastIndex() == 0) {
+                    empty.add(answer.getNodeId());
+                }
+                long mark = local.get().getHighWatermark();
+                if (local.get().getRole() == ReplicaRole.REPLICA_ROLE_FAILED) {
+                    failures.put(answer.getNodeId(), local.get().getFailure());
+                } else if (local.get().getRole() == ReplicaRole.REPLICA_ROLE_QUARANTINED) {
+                    quarantined.put(answer.getNodeId(), local.get().getFailure());
+                } else if (answer.getNodeId() == claim.leaderId()) {
+                    leaderMark = OptionalLong.of(mark);
+                    uncommittedMillis = local.get().getUncommittedMs();
+                } else {
+                    highestMark = OptionalLong.of(Math.max(mark, highestMark.orElse(0)));
+                }
+            }
+            List<Integer> live = replicas.stream()
+                    .filter(node -> states.getOrDefault(node, State.DOWN).isHeard()
+                            && !lost.contains(node)
+                            && !failures.containsKey(node)
+                            && !quarantined.containsKey(node))
+                    .toList();
+            boolean heard = live.contains(claim.leaderId())
+                    || partition.getLeavingList().contains(claim.leaderId())
+                            && states.getOrDefault(claim.leaderId(), State.DOWN).isHeard();
+            return new GroupView(
+                    topic,
+                    partition.getPartition(),
+                    heard ? claim.leaderId() : 0,
+                    claim.generation(),
+                    List.copyOf(replicas),
+                    live,
+                    failures,
+                    quarantined,
+                    leaderMark.isPresent() ? leaderMark : highestMark,
+                    moving(partition),
+                    uncommittedMillis,
+                    live.equals(replicas) && empty.containsAll(replicas) ? readmittedMajority(partition) : List.of());
+        }
+
+        /** The old member of a readmitted node leaves, while the node stays. Any other node that leaves may have the log. */
+        private static List<Integer> readmittedMajority(Partition partition) {
+            List<Integer> leaving = partition.getLeavingList();
+            long staying = partition.getReplicasList().stream()
+                    .filter(node -> !leaving.contains(node)
+                            && !partition.getJoiningList().contains(node))
+                    .count();
+            return partition.getReplicasList().containsAll(leaving) && leaving.size() > staying ? leaving : List.of();
+        }
+
+        private static String moving(Partition partition) {
+            return partition.getLeavingCount() + partition.getJoiningCount() == 0
+                    ? ""
+                    : "moves from " + partition.getLeavingList() + " to " + partition.getJoiningList();
+        }
+
+        private Optional<Group> localGroup(DescribeClusterResponse answer, long groupId) {
+            return Optional.ofNullable(
+                    reported.getOrDefault(answer.getNodeId(), Map.of()).get(groupId));
+        }
+    }
+}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.diagnosis;
+
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
+import io.quorate.node.cluster.diagnosis.Finding.Cause;
+import io.quorate.node.cluster.diagnosis.Finding.Severity;
+import io.quorate.v1.EventKind;
+import io.quorate.v1.Partition;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Explains the state of one partition from the answers of the nodes. A pure function of the {@link Evidence}.
+ *
+ * <pre>
+ *   fewer replicas than a majority ──► no quorum: which are missing, and since when;
+ *                                      does a node still believe that it leads?
+ *   a majority, but no leader      ──► which nodes stand for election, which refused their vote and why,
+ *                                      which disks prevent it
+ *   a leader                       ──► can it commit and take appends; which replicas lag behind
+ * </pre>
+ */
+final class Diagnosis {
+
+    private static final long REFUSALS_MILLIS = 60_000;
+    private static final int MAX_HISTORY = 8;
+
+    private static final Set<EventKind> HISTORY = EnumSet.of(
+            EventKind.EVENT_KIND_BECAME_LEADER,
+            EventKind.EVENT_KIND_LEADERSHIP_LOST,
+            EventKind.EVENT_KIND_LOG_TRUNCATED,
+            EventKind.EVENT_KIND_REPLICA_FAILED,
+            EventKind.EVENT_KIND_REPLICA_QUARANTINED,
+            EventKind.EVENT_KIND_REPLICA_REPAIRED,
+            EventKind.EVENT_KIND_FOLLOWER_LAGS,
+            EventKind.EVENT_KIND_FOLLOWER_CAUGHT_UP,
+            EventKind.EVENT_KIND_REQUESTS_REFUSED);
+
+    private final Evidence evidence;
+    private final GroupView group;
+    private final PartitionEvidence partition;
+    private final Findings findings = new Findings();
+
+    private Diagnosis(Evidence evidence, Partition partition, GroupView group) {
+        this.evidence = evidence;
+        this.group = group;
+        this.partition = new PartitionEvidence(evidence, group, partition.getGroupId());
+    }
+
+    static Explanation of(Evidence evidence, String topic, Partition partition) {
+        GroupView group = evidence.cluster()
+                .partition(topic, partition.getPartition())
+                .orElseThrow(() -> new IllegalArgumentException(topic + " is in no answer"));
+        return new Diagnosis(evidence, partition, group).explain();
+    }
+
+    private Explanation explain() {
+        String sentence;
+        if (!group.hasQuorum()) {
+            sentence = group.name() + " has no leader and can have none: "
+                    + group.live().size() + " of its " + group.replicas().size() + " replicas can take part, "
+                    + partition.majority() + " are needed";
+            new LeaderlessDiagnosis(partition, findings).addNoQuorum();
+        } else if (group.hasLostItsLog()) {
+            sentence = group.name() + " has no leader and can have none: no replica has its log";
+            new LeaderlessDiagnosis(partition, findings).addLostLog();
+        } else if (!group.hasLeader()) {
+            sentence = group.name() + " has no leader now, though enough of its replicas can elect one";
+            new LeaderlessDiagnosis(partition, findings).addElection();
+        } else {
+            sentence = group.name() + " is led by node " + group.leaderId() + " in generation " + group.generation();
+            new LeaderDiagnosis(partition, findings).addLeader();
+        }
+        group.replicas().forEach(new ReplicaDiagnosis(partition, findings)::addReplica);
+        addRegistry();
+        addRefusals();
+        String sum = findings.isWell() ? ": " + allIsWell() : "";
+        return new Explanation(group.name(), sentence + sum, findings.worstFirst(), history());
+    }
+
+    private String allIsWell() {
+        List<Integer> unreported = group.replicas().stream()
+                .filter(node -> !evidence.answers().containsKey(node))
+                .sorted()
+                .toList();
+        return unreported.isEmpty()
+                ? "appends and reads are served, all " + group.replicas().size() + " replicas are there"
+                : ClusterDiagnosis.noneKnown("problem", unreported);
+    }
+
+    private void addRegistry() {
+        GroupView registry = evidence.cluster().metadata();
+        if (!registry.hasLeader()) {
+            findings.add(
+                    Cause.REGISTRY_WITHOUT_LEADER,
+                    Severity.WARNING,
+                    "the registry of topics has no leader: topics cannot be created, altered or deleted",
+                    List.of(registry.live().size() + " of "
+                            + registry.replicas().size() + " nodes can take part"),
+                    "");
+        }
+    }
+
+    private void addRefusals() {
+        List<Located> refused = evidence
+                .events(event -> event.getKind() == EventKind.EVENT_KIND_REQUESTS_REFUSED && partition.isOurs(event))
+                .stream()
+                .filter(located -> evidence.ageMillis(located) < REFUSALS_MILLIS)
+                .toList();
+        if (!refused.isEmpty()) {
+            findings.add(
+                    Cause.REQUESTS_REFUSED,
+                    Severity.INFO,
+                    "requests were refused within the last minute",
+                    partition.newest(refused),
+                    "docs/reference/errors.md explains each reason");
+        }
+    }
+
+    private List<String> history() {
+        return evidence.events(event -> partition.isOurs(event) && HISTORY.contains(event.getKind())).stream()
+                .map(evidence::describe)
+                .collect(Collectors.collectingAndThen(
+                        Collectors.toList(), all -> all.subList(Math.max(0, all.size() - MAX_HISTORY), all.size())));
+    }
+}

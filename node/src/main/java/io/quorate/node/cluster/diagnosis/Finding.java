@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.diagnosis;
+
+import java.util.List;
+
+/**
+ * A fact about a partition or a consumer group that its users should know.
+ *
+ * @param cause    stable, for programs
+ * @param severity how much it affects the users of the partition
+ * @param sentence without a full stop
+ * @param evidence facts that prove it, with node and time
+ * @param next     the remedy; empty if there is none
+ */
+public record Finding(Cause cause, Severity severity, String sentence, List<String> evidence, String next) {
+    public enum Severity {
+        /** Information only. */
+        INFO,
+        /** Everything is served, but something is missing. */
+        WARNING,
+        /** Appends or default reads are not served. */
+        OUTAGE
+    }
+
+    /** The kinds of findings. Their names in lower case with hyphens are stable (docs/reference/cli.md). */
+    public enum Cause {
+        UNKNOWN_TOPIC,
+        UNKNOWN_PARTITION,
+        TOPIC_DELETED,
+        TOPIC_RECREATED,
+        NO_QUORUM,
+        LEADER_WITHOUT_MAJORITY,
+        ELECTION,
+        NO_LEADER,
+        LEADER_RECOVERING,
+        NOTHING_COMMITTED,
+        FORMER_LEADER,
+        DISK_FULL,
+        DISK_LOW,
+        DISK_STALLED,
+        REPLICA_FAILED,
+        REPLICA_QUARANTINED,
+        REPLICA_NOT_OPEN,
+        NODE_LOST_ITS_DISK,
+        NODE_DOWN,
+        NODE_CUT_OFF,
+        NODE_SILENT,
+        NODE_NOT_JOINED,
+        NODE_NOT_ADMITTED,
+        NODE_WARNING,
+        RELEASE_TOO_OLD,
+        NODE_NOT_ASKED,
+        UPGRADE_WAITS,
+        BUILDS_DIFFER,
+        UNDER_REPLICATED,
+        SINGLE_COPY,
+        ZONE_NEEDED,
+        NODE_WITHOUT_ZONE,
+        FOLLOWER_LAGS,
+        REGISTRY_WITHOUT_LEADER,
+        REQUESTS_REFUSED,
+        CLOCK_DIFFERS,
+        CLOCKS_LEAPT,
+        UNKNOWN_GROUP,
+        COORDINATOR_UNAVAILABLE,
+        NO_MEMBERS,
+        MEMBER_SILENT,
+        MEMBER_IDLE,
+        MEMBER_NOT_COMMITTING,
+        REBALANCE_WAITS,
+        PARTITION_NOT_RELEASED,
+        PARTITION_WITHOUT_OWNER,
+        PARTITION_UNAVAILABLE,
+        OFFSET_TRIMMED,
+        OFFSET_BEYOND_END,
+        KAFKA_PORT_CLOSED,
+        KAFKA_ADDRESS_UNREACHABLE,
+        KAFKA_ADDRESS_SHARED,
+        KAFKA_ADDRESS_LOOPBACK,
+        TLS_FAILED,
+        UNAUTHENTICATED,
+        PERMISSION_DENIED,
+        QUOTA_EXCEEDED,
+        RIGHT_GRANTED,
+        RIGHT_MISSING,
+        RIGHT_DENIED
+    }
+
+    public Finding {
+        evidence = List.copyOf(evidence);
+    }
+}

@@ -1,0 +1,316 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.diagnosis;
+
+import io.quorate.node.api.GroupApi;
+import io.quorate.node.cluster.diagnosis.Finding.Cause;
+import io.quorate.node.cluster.diagnosis.Finding.Severity;
+import io.quorate.node.text.ShellWords;
+import io.quorate.node.text.TimeSpan;
+import io.quorate.v1.ConsumerGroupKind;
+import io.quorate.v1.ConsumerGroupState;
+import io.quorate.v1.DescribeGroupResponse;
+import io.quorate.v1.GroupMember;
+import io.quorate.v1.GroupPartition;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/** Explains why a consumer group makes no progress, from its coordinator's description. */
+public final class GroupDiagnosis {
+    /** A member counts as stuck if a record has waited this long, and nothing was committed meanwhile. */
+    public static final Duration STUCK_AFTER = Duration.ofSeconds(30);
+
+    private static final int MAX_EVIDENCE = 8;
+
+    private final DescribeGroupResponse group;
+    private final String name;
+    private final Predicate<GroupPartition> hasOldRecords;
+    private final UnaryOperator<String> quote;
+    private final Findings findings = new Findings();
+
+    private GroupDiagnosis(
+            DescribeGroupResponse group, Predicate<GroupPartition> hasOldRecords, UnaryOperator<String> quote) {
+        this.quote = quote;
+        this.group = group;
+        this.name = group.getGroup().getName();
+        this.hasOldRecords = hasOldRecords;
+    }
+
+    /**
+     * Explains the group, and each unwell partition on which it depends.
+     *
+     * @param hasOldRecords whether an unread record is older than {@link #STUCK_AFTER}; asked only if there is lag
+     * @param quote         quotes a text that a member has chosen
+     */
+    public static List<Explanation> of(
+            Evidence evidence,
+            DescribeGroupResponse group,
+            Predicate<GroupPartition> hasOldRecords,
+            UnaryOperator<String> quote) {
+        List<Explanation> all = new ArrayList<>();
+        all.add(new GroupDiagnosis(group, hasOldRecords, quote)
+                .explain(history(evidence, group.getGroup().getName())));
+        all.addAll(
+                unwell(evidence, GroupApi.TOPIC, OptionalInt.of(group.getGroup().getCoordinatorPartition())));
+        for (GroupPartition at : group.getPartitionsList()) {
+            if (!at.hasLag()) {
+                all.addAll(unwell(evidence, at.getTopic(), OptionalInt.of(at.getPartition())));
+            }
+        }
+        return all;
+    }
+
+    /** No outage: unlike an unknown topic, an unknown group is created for the first client that uses it. */
+    public static List<Explanation> ofUnknown(Evidence evidence, String name) {
+        return List.of(TopicDiagnosis.alone(
+                name,
+                new Finding(
+                        Cause.UNKNOWN_GROUP,
+                        Severity.WARNING,
+                        "there is no group " + name,
+                        history(evidence, name),
+                        "`quorate group list` shows the groups; the first member or commit creates one")));
+    }
+
+    /**
+     * Explains a group whose coordinator does not answer.
+     *
+     * @param partition the one of {@link GroupApi#TOPIC} that stores the group, if it is known
+     */
+    public static List<Explanation> ofUnavailable(Evidence evidence, String name, String why, OptionalInt partition) {
+        List<Explanation> all = new ArrayList<>();
+        all.add(TopicDiagnosis.alone(
+                name,
+                new Finding(
+                        Cause.COORDINATOR_UNAVAILABLE,
+                        Severity.OUTAGE,
+                        "the coordinator of group " + name
+                                + " does not answer: members cannot commit, and stop reading when their sessions end",
+                        List.of(why),
+                        "the group goes on when its partition of " + GroupApi.TOPIC + " has a leader")));
+        all.addAll(unwell(evidence, GroupApi.TOPIC, partition));
+        return all;
+    }
+
+    private static List<Explanation> unwell(Evidence evidence, String topic, OptionalInt partition) {
+        return TopicDiagnosis.of(evidence, topic, partition).stream()
+                .filter(found -> !found.isWell() && !found.isUnknown())
+                .toList();
+    }
+
+    private static List<String> history(Evidence evidence, String name) {
+        String named = "group \"" + name + "\"";
+        List<String> all =
+                evidence
+                        .events(event -> event.getTopic().equals(GroupApi.TOPIC)
+                                && event.getDetail().contains(named))
+                        .stream()
+                        .map(evidence::describe)
+                        .toList();
+        return all.subList(Math.max(0, all.size() - MAX_EVIDENCE), all.size());
+    }
+
+    private Explanation explain(List<String> history) {
+        if (group.getMembersList().isEmpty()) {
+            addNoMembers();
+        } else {
+            if (isManaged()) {
+                addUnowned();
+            } else {
+                addClassicRound();
+            }
+            addUnread();
+        }
+        group.getMembersList().forEach(this::addMember);
+        addOffsets();
+        int members = group.getMembersList().size();
+        long lag = group.getPartitionsList().stream()
+                .mapToLong(GroupPartition::getLag)
+                .sum();
+        String sentence = "group " + name + " has " + members + (members == 1 ? " member" : " members")
+                + " in generation " + group.getGroup().getGeneration()
+                + (where(at -> !at.hasLag()).isEmpty() ? ", and a lag of " + lag : "");
+        return new Explanation(name, sentence, findings.worstFirst(), history);
+    }
+
+    private void addNoMembers() {
+        List<GroupPartition> waiting = where(GroupDiagnosis::lags);
+        // A group may also be used by a job that runs now and then, or that commits without joining.
+        add(
+                waiting,
+                Cause.NO_MEMBERS,
+                waiting.stream().anyMatch(this::isStuck) ? Severity.OUTAGE : Severity.INFO,
+                "records wait, and the group has no member to read them",
+                "start a member, or remove the group with `quorate group delete " + ShellWords.name(name) + "`");
+    }
+
+    private void addUnowned() {
+        trouble()
+                .ifPresent(trouble ->
+                        findings.add(Cause.PARTITION_WITHOUT_OWNER, Severity.OUTAGE, trouble, List.of(), ""));
+        add(
+                where(at -> at.getOwner().isEmpty() && isSubscribed(at)),
+                Cause.PARTITION_WITHOUT_OWNER,
+                Severity.WARNING,
+                "some partitions have no owner",
+                trouble().isPresent() ? "" : "ask again in a second: the coordinator is assigning them");
+    }
+
+    /** The members of a classic group assign the partitions themselves, so only a stable group should have all owned. */
+    private void addClassicRound() {
+        trouble()
+                .ifPresent(trouble -> findings.add(
+                        Cause.REBALANCE_WAITS,
+                        Severity.WARNING,
+                        trouble,
+                        List.of(),
+                        "if this lasts, look at that process: it may take too long for the records of one poll"));
+        if (isStable()) {
+            add(
+                    where(at -> at.getOwner().isEmpty() && isSubscribed(at)),
+                    Cause.PARTITION_WITHOUT_OWNER,
+                    Severity.WARNING,
+                    "the member that assigns has given some partitions to nobody",
+                    "if they are new, it finds them within its metadata.max.age.ms; restart a member to assign them now");
+        }
+    }
+
+    private void addUnread() {
+        add(
+                where(at -> lags(at) && !isSubscribed(at)),
+                Cause.NO_MEMBERS,
+                Severity.WARNING,
+                "records wait in a topic that no member reads",
+                "start a member for that topic if the group still needs it; otherwise `quorate group delete-offsets "
+                        + ShellWords.name(name) + " TOPIC`");
+    }
+
+    private boolean isSubscribed(GroupPartition at) {
+        return group.getMembersList().stream()
+                .anyMatch(member -> member.getTopicsList().contains(at.getTopic()));
+    }
+
+    private void addMember(GroupMember member) {
+        // Quoted, because the member chooses this text.
+        String subject = "member " + member.getMemberId()
+                + (member.getClient().isEmpty() ? "" : " (" + quote.apply(member.getClient()) + ")");
+        List<GroupPartition> owned = where(at -> at.getOwner().equals(member.getMemberId()));
+        if (!member.getConnected() || 2 * member.getSilentMs() > member.getSessionTimeoutMs()) {
+            findings.add(
+                    Cause.MEMBER_SILENT,
+                    owned.stream().anyMatch(GroupDiagnosis::lags) ? Severity.OUTAGE : Severity.WARNING,
+                    subject + (member.getConnected() ? "" : " is not connected and") + " has been silent for "
+                            + age(member.getSilentMs()),
+                    facts(owned),
+                    "look at that process; its partitions go to other members in "
+                            + age(member.getSessionTimeoutMs() - member.getSilentMs()));
+            return;
+        }
+        if (owned.isEmpty()
+                && isStable()
+                && (isManaged() || !member.getTopicsList().isEmpty())) {
+            findings.add(
+                    Cause.MEMBER_IDLE,
+                    Severity.INFO,
+                    subject + " has no partition, because its topics have too few",
+                    List.of(),
+                    "");
+        }
+        add(
+                owned.stream().filter(GroupPartition::getRevoking).toList(),
+                Cause.PARTITION_NOT_RELEASED,
+                Severity.WARNING,
+                subject + " was told to give up partitions and still holds them",
+                "if this lasts, its handler is blocked; the member is removed when its processing timeout ends");
+        add(
+                owned.stream().filter(this::isStuck).toList(),
+                Cause.MEMBER_NOT_COMMITTING,
+                Severity.OUTAGE,
+                subject + " is alive, but has not committed records that have waited for more than "
+                        + age(STUCK_AFTER.toMillis()),
+                "look at that process: it may be blocked, have paused the partition, or fail at the first unread record");
+    }
+
+    private void addOffsets() {
+        add(
+                where(at -> !at.hasLag()),
+                Cause.PARTITION_UNAVAILABLE,
+                Severity.OUTAGE,
+                "the leaders of some partitions do not answer",
+                "");
+        add(
+                where(at -> at.hasCommitted() && at.getCommitted() < at.getLowWatermark()),
+                Cause.OFFSET_TRIMMED,
+                Severity.WARNING,
+                "records were deleted before the group read them; a member stops there unless it accepts gaps",
+                "`quorate group reset --to start " + ShellWords.name(name)
+                        + " TOPIC/PARTITION` goes on with the first kept record");
+        add(
+                where(at -> at.hasHighWatermark() && at.getCommitted() > at.getHighWatermark()),
+                Cause.OFFSET_BEYOND_END,
+                Severity.OUTAGE,
+                "an offset beyond the end of the log was committed",
+                "`quorate group reset " + ShellWords.name(name) + " TOPIC/PARTITION@OFFSET` corrects it");
+    }
+
+    private boolean isStuck(GroupPartition at) {
+        boolean committedLately = at.hasCommitted() && at.getCommitTimeMs() + STUCK_AFTER.toMillis() > group.getNowMs();
+        return lags(at) && !committedLately && hasOldRecords.test(at);
+    }
+
+    private static boolean lags(GroupPartition at) {
+        return at.getLag() > 0;
+    }
+
+    private List<GroupPartition> where(Predicate<GroupPartition> condition) {
+        return group.getPartitionsList().stream().filter(condition).toList();
+    }
+
+    /** Adds a finding if it affects any partition. */
+    private void add(List<GroupPartition> affected, Cause cause, Severity severity, String sentence, String next) {
+        if (!affected.isEmpty()) {
+            findings.add(cause, severity, sentence, facts(affected), next);
+        }
+    }
+
+    private List<String> facts(List<GroupPartition> affected) {
+        List<String> facts = new ArrayList<>();
+        affected.stream().limit(MAX_EVIDENCE).map(this::describe).forEach(facts::add);
+        if (affected.size() > MAX_EVIDENCE) {
+            facts.add("and " + (affected.size() - MAX_EVIDENCE) + " more");
+        }
+        return facts;
+    }
+
+    private String describe(GroupPartition at) {
+        String commit = at.hasCommitted()
+                ? "offset " + at.getCommitted() + " was committed " + age(group.getNowMs() - at.getCommitTimeMs())
+                        + " ago"
+                : "nothing is committed";
+        String log = !at.hasLag()
+                ? ""
+                : "; the log begins at " + at.getLowWatermark() + " and ends at " + at.getHighWatermark();
+        return at.getTopic() + "/" + at.getPartition() + ": " + commit + log
+                + (at.getNextOwner().isEmpty() ? "" : "; member " + at.getNextOwner() + " waits for it");
+    }
+
+    private boolean isManaged() {
+        return group.getGroup().getKind() == ConsumerGroupKind.CONSUMER_GROUP_KIND_MANAGED;
+    }
+
+    private boolean isStable() {
+        return group.getGroup().getState() == ConsumerGroupState.CONSUMER_GROUP_STATE_STABLE;
+    }
+
+    private Optional<String> trouble() {
+        return Optional.of(group.getTrouble()).filter(trouble -> !trouble.isEmpty());
+    }
+
+    private static String age(long millis) {
+        return TimeSpan.age(Math.max(0, millis));
+    }
+}

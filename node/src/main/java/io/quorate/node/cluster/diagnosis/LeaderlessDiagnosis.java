@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.diagnosis;
+
+import static io.quorate.node.cluster.diagnosis.PartitionEvidence.names;
+import static io.quorate.node.cluster.diagnosis.PartitionEvidence.progress;
+
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.SpaceLevel;
+import io.quorate.node.cluster.diagnosis.Finding.Cause;
+import io.quorate.node.cluster.diagnosis.Finding.Severity;
+import io.quorate.node.text.ShellWords;
+import io.quorate.v1.EventKind;
+import io.quorate.v1.Group;
+import io.quorate.v1.ReplicaRole;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Explains why a partition has no leader: a majority is missing, or an election has not ended. */
+final class LeaderlessDiagnosis {
+    /** Older events do not explain a present election. */
+    private static final long ELECTION_MILLIS = 30_000;
+
+    private final PartitionEvidence partition;
+    private final Evidence evidence;
+    private final GroupView group;
+    private final Findings findings;
+
+    LeaderlessDiagnosis(PartitionEvidence partition, Findings findings) {
+        this.partition = partition;
+        this.evidence = partition.evidence();
+        this.group = partition.group();
+        this.findings = findings;
+    }
+
+    /**
+     * The missing replicas are on running nodes, but their logs are damaged. They need entries, and no action by an
+     * operator.
+     */
+    private void addDamagedMajority(List<Integer> missing, List<String> facts) {
+        findings.add(
+                Cause.NO_QUORUM,
+                Severity.OUTAGE,
+                "a majority of the replicas is damaged: " + names(missing)
+                        + " look for the missing records in each other's logs",
+                facts,
+                "if no replica has it any more, `quorate topic accept-loss " + ShellWords.name(group.name())
+                        + "` continues without these records, and keeps all others");
+    }
+
+    private void addMissingNodes(List<Integer> missing, int needed, List<Integer> wanted, List<String> facts) {
+        findings.add(
+                Cause.NO_QUORUM,
+                Severity.OUTAGE,
+                "appends and default reads wait for " + names(missing) + ", of which at least " + needed
+                        + " must come back; any replica can still be read with its own view",
+                facts,
+                "bring back " + (needed == wanted.size() ? names(wanted) : "one of " + names(wanted))
+                        + "; that is enough (in a dev cluster: `quorate dev restart "
+                        + wanted.get(0) + "`)");
+    }
+
+    void addNoQuorum() {
+        List<Integer> missing = group.replicas().stream()
+                .filter(node -> !group.live().contains(node))
+                .toList();
+        List<String> facts = new ArrayList<>();
+        missing.forEach(node -> facts.addAll(whyMissing(node)));
+        int needed = partition.majority() - group.live().size();
+        List<Integer> mayReturn =
+                missing.stream().filter(node -> !partition.hasLostItsDisk(node)).toList();
+        List<Integer> wanted = mayReturn.size() >= needed ? mayReturn : missing;
+        long away = missing.stream()
+                .filter(node -> !group.quarantined().containsKey(node))
+                .count();
+        if (away < needed) {
+            addDamagedMajority(missing, facts);
+        } else {
+            addMissingNodes(missing, needed, wanted, facts);
+        }
+        for (int node : group.replicas()) {
+            partition
+                    .replica(node)
+                    .filter(replica -> replica.getRole() == ReplicaRole.REPLICA_ROLE_LEADER)
+                    .ifPresent(replica -> findings.add(
+                            Cause.LEADER_WITHOUT_MAJORITY,
+                            Severity.OUTAGE,
+                            "node " + node + " leads generation " + replica.getGeneration()
+                                    + " but reaches no majority: it cannot commit appends, and stops leading within an"
+                                    + " election timeout",
+                            progress(replica),
+                            ""));
+        }
+    }
+
+    private List<String> whyMissing(int node) {
+        List<String> facts = new ArrayList<>();
+        String trouble = evidence.cluster().node(node).map(NodeView::trouble).orElse("");
+        if (!trouble.isEmpty()) {
+            findings.add(
+                    Cause.NODE_LOST_ITS_DISK,
+                    Severity.WARNING,
+                    trouble,
+                    List.of(),
+                    "follow the advice in that message for node " + node);
+        } else if (partition.hasLostItsDisk(node)) {
+            facts.add("node " + node + " has lost its disk");
+            return facts;
+        }
+        String failure = group.failures().get(node);
+        if (failure != null) {
+            facts.add("the replica on node " + node + " has failed: " + failure);
+            return facts;
+        }
+        String damage = group.quarantined().get(node);
+        if (damage != null) {
+            facts.add("the log on node " + node + " is damaged, its replica is quarantined: " + damage);
+            return facts;
+        }
+        facts.add(partition.describe(node));
+        evidence.last(EventKind.EVENT_KIND_PEER_DISCONNECTED, event -> event.getPeerId() == node)
+                .ifPresent(located -> facts.add(evidence.describe(located)));
+        return facts;
+    }
+
+    void addLostLog() {
+        String nodes = names(group.lostLogOn());
+        findings.add(
+                Cause.NO_QUORUM,
+                Severity.OUTAGE,
+                "its records were only on the disk that " + nodes
+                        + " had before the readmission; waiting does not help",
+                List.of(),
+                "if you have that directory, save the records with `quorate log dump DIR --group " + partition.groupId()
+                        + " --records`; save those of the topic's other partitions too, then delete the topic and create it again");
+    }
+
+    void addElection() {
+        List<Integer> campaigning = group.replicas().stream()
+                .filter(node -> partition
+                        .replica(node)
+                        .filter(LeaderlessDiagnosis::isCampaigning)
+                        .isPresent())
+                .toList();
+        List<String> facts = new ArrayList<>(refusedVotes());
+        for (int node : group.live()) {
+            partition
+                    .replica(node)
+                    .ifPresent(replica -> facts.add("the log of node " + node + " ends at index "
+                            + replica.getLastIndex() + " of generation " + replica.getLastGeneration()
+                            + (replica.getLeaderId() == 0
+                                    ? ""
+                                    : "; it still believes in node " + replica.getLeaderId())));
+        }
+        List<Integer> heldBack = group.live().stream().filter(this::isHeldBack).toList();
+        String because =
+                heldBack.isEmpty() ? "" : "; the disk keeps " + names(heldBack) + " from standing for election";
+        if (!campaigning.isEmpty() || !refusedVotes().isEmpty()) {
+            String who =
+                    campaigning.isEmpty() ? "an election is going on" : names(campaigning) + " stands for election";
+            findings.add(
+                    Cause.ELECTION,
+                    Severity.OUTAGE,
+                    who + " in generation " + group.generation() + " and has no majority of votes yet" + because,
+                    facts,
+                    "an election usually takes less than a second; if it takes longer, bring back the replica with the newest log");
+        } else {
+            findings.add(
+                    Cause.NO_LEADER,
+                    Severity.OUTAGE,
+                    "no replica stands for election yet; one does within two election timeouts after the last sign of the"
+                            + " old leader" + because,
+                    facts,
+                    heldBack.isEmpty() ? "ask again in a second" : "check the disks of " + names(heldBack));
+        }
+    }
+
+    private static boolean isCampaigning(Group replica) {
+        return replica.getRole() == ReplicaRole.REPLICA_ROLE_CANDIDATE
+                || replica.getRole() == ReplicaRole.REPLICA_ROLE_PRE_CANDIDATE;
+    }
+
+    private boolean isHeldBack(int node) {
+        return partition
+                .disk(node)
+                .filter(disk -> disk.stalled() || disk.space() == SpaceLevel.FULL)
+                .isPresent();
+    }
+
+    private List<String> refusedVotes() {
+        return partition.newest(evidence.events(event -> isRefusal(event.getKind()) && partition.isOurs(event)).stream()
+                .filter(located -> evidence.ageMillis(located) < ELECTION_MILLIS)
+                .toList());
+    }
+
+    private static boolean isRefusal(EventKind kind) {
+        return kind == EventKind.EVENT_KIND_VOTE_REFUSED || kind == EventKind.EVENT_KIND_PRE_VOTE_REFUSED;
+    }
+}

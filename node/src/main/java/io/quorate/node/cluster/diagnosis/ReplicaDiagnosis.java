@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.diagnosis;
+
+import io.quorate.node.api.DirectoryAdvice;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.DiskView;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.SpaceLevel;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.State;
+import io.quorate.node.cluster.diagnosis.Finding.Cause;
+import io.quorate.node.cluster.diagnosis.Finding.Severity;
+import io.quorate.node.text.TimeSpan;
+import io.quorate.v1.EventKind;
+import java.util.List;
+
+/** Finds the problems of one replica, and of its node, disk and clock. */
+final class ReplicaDiagnosis {
+    private final PartitionEvidence partition;
+    private final Evidence evidence;
+    private final GroupView group;
+    private final Findings findings;
+
+    ReplicaDiagnosis(PartitionEvidence partition, Findings findings) {
+        this.partition = partition;
+        this.evidence = partition.evidence();
+        this.group = partition.group();
+        this.findings = findings;
+    }
+
+    void addReplica(int node) {
+        String failure = group.failures().get(node);
+        String damage = group.quarantined().get(node);
+        State state = evidence.cluster().node(node).map(NodeView::state).orElse(State.DOWN);
+        if (partition.hasLostItsDisk(node)) {
+            findings.add(
+                    Cause.NODE_LOST_ITS_DISK,
+                    Severity.WARNING,
+                    "node " + node
+                            + " has lost its disk: it holds no replica and neither votes nor serves, since its votes"
+                            + " and promises are lost",
+                    List.of(),
+                    evidence.cluster()
+                            .node(node)
+                            .map(NodeView::trouble)
+                            .filter(DirectoryAdvice::isIn)
+                            .orElse(DirectoryAdvice.afterLostDisk(node)));
+        } else if (damage != null) {
+            findings.add(
+                    Cause.REPLICA_QUARANTINED,
+                    Severity.WARNING,
+                    "the log on node " + node + " is damaged; its replica neither votes nor serves until it has been"
+                            + " repaired from the others: " + damage,
+                    eventsOn(node, EventKind.EVENT_KIND_REPLICA_QUARANTINED),
+                    "wait for the repair; if it happens again, check the disk of node " + node);
+        } else if (failure != null) {
+            findings.add(
+                    Cause.REPLICA_FAILED,
+                    Severity.WARNING,
+                    "the replica on node " + node + " has failed and neither votes nor serves: " + failure,
+                    eventsOn(node, EventKind.EVENT_KIND_REPLICA_FAILED),
+                    DirectoryAdvice.isIn(failure)
+                            ? "follow that advice; until then, the partition has one replica less"
+                            : "look at the disk of node " + node + " and its log, then restart it");
+        } else if (state == State.DOWN && group.hasQuorum()) {
+            findings.add(
+                    Cause.NODE_DOWN,
+                    Severity.WARNING,
+                    partition.describe(node),
+                    lostContact(node),
+                    "start node " + node);
+        } else if (state == State.CUT_OFF) {
+            findings.add(
+                    Cause.NODE_CUT_OFF,
+                    Severity.WARNING,
+                    partition.describe(node),
+                    lostContact(node),
+                    "mend the network between node " + node + " and its peers");
+        } else if (state == State.SILENT) {
+            findings.add(
+                    Cause.NODE_SILENT,
+                    Severity.INFO,
+                    partition.describe(node),
+                    List.of(),
+                    "a firewall may block its port for clients, or the process may be paused");
+        } else if (state == State.UP
+                && evidence.answers().containsKey(node)
+                && partition.replica(node).isEmpty()) {
+            findings.add(
+                    Cause.REPLICA_NOT_OPEN,
+                    Severity.WARNING,
+                    "node " + node + " is up but has not opened its replica yet",
+                    List.of(),
+                    "ask again in a second: it may have to read its log first");
+        }
+        partition.disk(node).ifPresent(disk -> addDisk(node, disk));
+        evidence.cluster().node(node).flatMap(ClockText::fault).ifPresent(fault -> addClock(node, fault));
+    }
+
+    private void addClock(int node, String fault) {
+        findings.add(
+                Cause.CLOCK_DIFFERS,
+                Severity.WARNING,
+                fault,
+                eventsOn(node, EventKind.EVENT_KIND_CLOCK_DIFFERS),
+                "set up NTP on node " + node + ", for example chronyd; until then, the cluster uses the other clocks");
+    }
+
+    private void addDisk(int node, DiskView disk) {
+        if (disk.stalled()) {
+            findings.add(
+                    Cause.DISK_STALLED,
+                    node == group.leaderId() ? Severity.OUTAGE : Severity.WARNING,
+                    "the disk of node " + node + " has not answered for " + TimeSpan.age(disk.pendingMillis()),
+                    eventsOn(node, EventKind.EVENT_KIND_DISK_STALLED),
+                    "look at the device under node " + node + "'s data.dir; if it does not recover, stop the node");
+        }
+        if (disk.space() == SpaceLevel.LOW || disk.space() == SpaceLevel.FULL && !findings.has(Cause.DISK_FULL)) {
+            findings.add(
+                    disk.space() == SpaceLevel.LOW ? Cause.DISK_LOW : Cause.DISK_FULL,
+                    Severity.WARNING,
+                    "the disk of node " + node
+                            + (disk.space() == SpaceLevel.LOW ? " is nearly full" : " is full: it stores no records"),
+                    List.of(partition.freeSpace(node)),
+                    "make room before appends are refused");
+        }
+    }
+
+    private List<String> lostContact(int node) {
+        return evidence.last(EventKind.EVENT_KIND_PEER_DISCONNECTED, event -> event.getPeerId() == node)
+                .map(located -> List.of(evidence.describe(located)))
+                .orElse(List.of());
+    }
+
+    private List<String> eventsOn(int node, EventKind kind) {
+        return partition.newest(
+                evidence
+                        .events(event -> event.getKind() == kind && (!event.hasGroupId() || partition.isOurs(event)))
+                        .stream()
+                        .filter(located -> located.nodeId() == node)
+                        .toList());
+    }
+}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/**
+ * What is wrong with the cluster, a partition or a consumer group, and what helps?
+ *
+ * <p>The command line and the nodes share this diagnosis. It is a pure function of the nodes' answers. Read
+ * {@link io.quorate.node.cluster.diagnosis.ClusterSnapshot} first, which merges them, then
+ * {@link io.quorate.node.cluster.diagnosis.ClusterDiagnosis}, {@link io.quorate.node.cluster.diagnosis.Evidence} and
+ * {@link io.quorate.node.cluster.diagnosis.TopicDiagnosis}.
+ */
+@NullMarked
+package io.quorate.node.cluster.diagnosis;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.inspection;
+
+import com.google.gson.JsonPrimitive;
+import io.quorate.internal.v1.ReportRequest;
+import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.diagnosis.Evidence;
+import io.quorate.node.cluster.diagnosis.Explanation;
+import io.quorate.node.cluster.diagnosis.GroupDiagnosis;
+import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
+import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.DescribeGroupResponse;
+import io.quorate.v1.ExplainResponse;
+import io.quorate.v1.ListEventsResponse;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** Gathers the evidence about a topic or a consumer group from all nodes, and has it diagnosed. Event loop only. */
+public final class Explanations {
+    private static final int MAX_EXPLANATIONS = 50;
+    private static final int RECENT_EVENTS = 1_000;
+    private static final String HIDDEN = "a user who may describe the cluster sees why";
+
+    private final Rounds rounds;
+    private final GroupDetails groups;
+
+    Explanations(Rounds rounds, GroupDetails groups) {
+        this.rounds = rounds;
+        this.groups = groups;
+    }
+
+    public void ofTopic(
+            String topic, OptionalInt partition, Visibility sees, Consumer<Result<ExplainResponse>> answer) {
+        ReportRequest.Builder request = ReportRequest.newBuilder();
+        partition.ifPresent(request.addReplicasBuilder().setTopic(topic)::addPartitions);
+        rounds.registry()
+                .orRefuse(
+                        answer,
+                        admitted -> explain(
+                                request,
+                                sees,
+                                evidence -> TopicDiagnosis.of(evidence, topic, partition).stream()
+                                        .sorted(Comparator.comparingInt(found ->
+                                                -DiagnosisCodec.healthOf(found).getNumber()))
+                                        .toList(),
+                                answer));
+    }
+
+    public void ofGroup(String name, Visibility sees, Consumer<Result<ExplainResponse>> answer) {
+        groups.measure(
+                name,
+                sees,
+                result -> result.orRefuse(answer, measured -> {
+                    List<TopicPartition> suspects = new ArrayList<>();
+                    if (sees.cluster()) {
+                        measured.coordinator()
+                                .ifPresent(number -> suspects.add(new TopicPartition(GroupApi.TOPIC, number)));
+                    }
+                    if (measured.group() instanceof Result.Ok<DescribeGroupResponse> group) {
+                        group.value().getPartitionsList().stream()
+                                .filter(at -> !at.hasLag())
+                                .limit(MAX_EXPLANATIONS)
+                                .forEach(at -> suspects.add(new TopicPartition(at.getTopic(), at.getPartition())));
+                    }
+                    explain(
+                            PartitionDetails.requestFor(suspects),
+                            sees,
+                            evidence -> diagnose(name, measured, evidence),
+                            answer);
+                }));
+    }
+
+    private static List<Explanation> diagnose(String name, GroupDetails.Measured measured, Evidence evidence) {
+        if (measured.group() instanceof Result.Ok<DescribeGroupResponse> group) {
+            return GroupDiagnosis.of(
+                    evidence,
+                    group.value(),
+                    at -> measured.waitedMillis().getOrDefault(at.getGroupId(), 0L)
+                            > GroupDiagnosis.STUCK_AFTER.toMillis(),
+                    text -> new JsonPrimitive(text).toString());
+        }
+        Refusal refusal = ((Result.Refused<DescribeGroupResponse>) measured.group()).refusal();
+        return refusal.reason() == Refusal.Reason.UNKNOWN_GROUP
+                ? GroupDiagnosis.ofUnknown(evidence, name)
+                : GroupDiagnosis.ofUnavailable(evidence, name, refusal.message(), measured.coordinator());
+    }
+
+    private void explain(
+            ReportRequest.Builder request,
+            Visibility sees,
+            Function<Evidence, List<Explanation>> diagnosis,
+            Consumer<Result<ExplainResponse>> answer) {
+        boolean whole = sees.cluster();
+        if (whole) {
+            // Only events in memory: a node whose disk hangs must be able to answer, too.
+            request.getEventsBuilder().setRecentOnly(true).setLimit(RECENT_EVENTS);
+        }
+        rounds.askAll(request, round -> {
+            ExplainResponse.Builder response =
+                    ExplainResponse.newBuilder().setCoverage(round.coverage(rounds.nowMillis()));
+            rounds.work(
+                    () -> {
+                        List<Explanation> all = diagnosis.apply(evidenceOf(round, whole));
+                        all.stream()
+                                .limit(MAX_EXPLANATIONS)
+                                .forEach(found -> response.addExplanations(DiagnosisCodec.toProto(found, whole)));
+                        return response.setOmitted(all.size() - response.getExplanationsCount())
+                                .build();
+                    },
+                    answer);
+        });
+    }
+
+    private static Evidence evidenceOf(Round round, boolean whole) {
+        Map<Integer, DescribeClusterResponse> views = round.views();
+        Map<Integer, ListEventsResponse> events = new TreeMap<>();
+        if (whole) {
+            round.reports().forEach((node, report) -> events.put(node, report.getEvents()));
+        } else {
+            views.replaceAll((node, view) -> withoutTexts(view));
+        }
+        return new Evidence(views, events, round.unasked());
+    }
+
+    /** A node's own words name its files and other topics. The diagnosis cannot quote what it does not get. */
+    static DescribeClusterResponse withoutTexts(DescribeClusterResponse view) {
+        DescribeClusterResponse.Builder plain = view.toBuilder();
+        plain.getNodesBuilderList().stream()
+                .filter(node -> !node.getTrouble().isEmpty())
+                .forEach(node -> node.setTrouble("node " + node.getNodeId() + " takes no part: " + HIDDEN));
+        plain.getLocalGroupsBuilderList().stream()
+                .filter(group -> !group.getFailure().isEmpty())
+                .forEach(group -> group.setFailure(HIDDEN));
+        return plain.build();
+    }
+}

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.inspection;
+
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.internal.v1.LogReport;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
+import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.Health;
+import io.quorate.v1.Partition;
+import io.quorate.v1.PartitionCounts;
+import io.quorate.v1.PartitionSummary;
+import io.quorate.v1.Topic;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** One partition: its state as the nodes agree on it, and its entries in the registry. */
+record PartitionRow(GroupView view, Partition placement, Topic topic) {
+    /** Returns the partitions of the snapshot, in its order. */
+    static List<PartitionRow> of(ClusterSnapshot cluster, Collection<DescribeClusterResponse> views) {
+        Map<String, Map<Integer, Partition>> placements = new LinkedHashMap<>();
+        Map<String, Topic> topics = new LinkedHashMap<>();
+        for (DescribeClusterResponse view : views) {
+            for (Topic topic : view.getTopicsList()) {
+                topics.putIfAbsent(topic.getName(), topic);
+                Map<Integer, Partition> ofTopic =
+                        placements.computeIfAbsent(topic.getName(), name -> new LinkedHashMap<>());
+                topic.getPartitionsList()
+                        .forEach(partition -> ofTopic.putIfAbsent(partition.getPartition(), partition));
+            }
+        }
+        return cluster.partitions().stream()
+                .map(view -> new PartitionRow(
+                        view,
+                        requireNonNull(
+                                requireNonNull(placements.get(view.topic())).get(view.partition())),
+                        requireNonNull(topics.get(view.topic()))))
+                .toList();
+    }
+
+    /** Returns one copy of each log, by group id: that of the newest leader, or else the longest. */
+    static Map<Long, LogReport> logsIn(Round round) {
+        Map<Long, LogReport> longest = new LinkedHashMap<>();
+        Map<Long, LogReport> led = new LinkedHashMap<>();
+        round.reports().forEach((node, report) -> report.getLogsList().forEach(log -> {
+            if (log.getLeaderId() == node) {
+                led.merge(log.getGroupId(), log, (a, b) -> b.getGeneration() > a.getGeneration() ? b : a);
+            } else {
+                longest.merge(log.getGroupId(), log, (a, b) -> b.getCommittedOffset() > a.getCommittedOffset() ? b : a);
+            }
+        }));
+        longest.putAll(led);
+        return longest;
+    }
+
+    static PartitionCounts count(List<PartitionRow> rows) {
+        return PartitionCounts.newBuilder()
+                .setTotal(rows.size())
+                .setUnavailable(count(rows, row -> row.health() == Health.HEALTH_UNAVAILABLE))
+                .setUnderReplicated(count(rows, row -> row.health() == Health.HEALTH_DEGRADED))
+                .setMoving(count(rows, row -> !row.view.moving().isEmpty()))
+                .build();
+    }
+
+    private static int count(List<PartitionRow> rows, Predicate<PartitionRow> condition) {
+        return (int) rows.stream().filter(condition).count();
+    }
+
+    long groupId() {
+        return placement.getGroupId();
+    }
+
+    Health health() {
+        if (!view.isServed()) {
+            return Health.HEALTH_UNAVAILABLE;
+        }
+        return view.isUnderReplicated() ? Health.HEALTH_DEGRADED : Health.HEALTH_HEALTHY;
+    }
+
+    PartitionSummary summary(@Nullable LogReport log) {
+        PartitionSummary.Builder summary = PartitionSummary.newBuilder()
+                .setTopic(view.topic())
+                .setPartition(view.partition())
+                .setGroupId(groupId())
+                .setHealth(health())
+                .setRemark(view.hasQuorum() && view.commitsNothing() ? "commits nothing" : view.remark())
+                .setLeaderId(view.leaderId())
+                .setGeneration(view.generation())
+                .addAllReplicas(view.replicas())
+                .addAllLive(view.live())
+                .addAllLeaving(placement.getLeavingList())
+                .addAllJoining(placement.getJoiningList());
+        if (log != null) {
+            summary.setLowWatermark(log.getLowWatermark())
+                    .setHighWatermark(log.getCommittedOffset())
+                    .setBytes(log.getBytes())
+                    .setAppendRecordsPerSecond(log.getAppendRecordsPerSecond())
+                    .setAppendBytesPerSecond(log.getAppendBytesPerSecond());
+        }
+        return summary.build();
+    }
+}

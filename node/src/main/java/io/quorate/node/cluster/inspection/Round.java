@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.inspection;
+
+import io.quorate.internal.v1.NodeReport;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.v1.Coverage;
+import io.quorate.v1.DescribeClusterResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * The reports of all nodes that have answered one question in time. Any thread may read it.
+ *
+ * @param reports     by node id; that of this node is always there
+ * @param older       nodes that run a release which does not know the question
+ * @param oversized   by node id: the refusal of a report that is too large to pass between nodes
+ * @param unasked     nodes that run but cannot report: the older and the oversized ones, and those that are not admitted
+ * @param admitted    false if this node could not ask, because it is not admitted
+ * @param askedMillis the cluster's time of the question
+ */
+record Round(
+        int self,
+        SortedMap<Integer, NodeReport> reports,
+        List<Integer> silent,
+        List<Integer> older,
+        SortedMap<Integer, Refusal> oversized,
+        Set<Integer> unasked,
+        boolean admitted,
+        long askedMillis) {
+    Map<Integer, DescribeClusterResponse> views() {
+        Map<Integer, DescribeClusterResponse> views = new TreeMap<>();
+        reports.forEach((node, report) -> views.put(node, report.getView()));
+        return views;
+    }
+
+    ClusterSnapshot snapshot() {
+        return ClusterSnapshot.of(views().values(), unasked);
+    }
+
+    /** The nodes that take part in the cluster, but of whose disks and replicas the round knows nothing. */
+    List<Integer> unreported() {
+        return Stream.concat(older.stream(), oversized.keySet().stream())
+                .sorted()
+                .toList();
+    }
+
+    Coverage coverage(long nowMillis) {
+        return Coverage.newBuilder()
+                .setNodeId(self)
+                .setNowMs(nowMillis)
+                .setAgeMs(Math.max(0, nowMillis - askedMillis))
+                .addAllSilentNodeIds(silent)
+                .addAllOlderNodeIds(older)
+                .addAllOversizedNodeIds(oversized.keySet())
+                .build();
+    }
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.inspection;
+
+import io.quorate.v1.DescribeGroupResponse;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** The names that one caller may see. Event loop only. */
+public interface Visibility {
+    /** Whether it may describe the cluster. Only then does it see events and the nodes' texts, which name any topic. */
+    boolean cluster();
+
+    /** Returns those of the topics that it may describe. */
+    List<String> topics(List<String> all);
+
+    /** Returns those of the consumer groups that it may describe. */
+    List<String> groups(List<String> all);
+
+    /** Leaves out the topics of a consumer group that it may not describe, and a text that may name them. */
+    default DescribeGroupResponse of(DescribeGroupResponse group) {
+        Set<String> all = new TreeSet<>();
+        group.getPartitionsList().forEach(partition -> all.add(partition.getTopic()));
+        group.getMembersList().forEach(member -> all.addAll(member.getTopicsList()));
+        Set<String> seen = new TreeSet<>(topics(List.copyOf(all)));
+        if (seen.equals(all)) {
+            return group;
+        }
+        DescribeGroupResponse.Builder part = group.toBuilder().clearPartitions().clearMembers();
+        group.getPartitionsList().stream()
+                .filter(at -> seen.contains(at.getTopic()))
+                .forEach(part::addPartitions);
+        group.getMembersList()
+                .forEach(member -> part.addMembers(member.toBuilder()
+                        .clearTopics()
+                        .addAllTopics(member.getTopicsList().stream()
+                                .filter(seen::contains)
+                                .toList())));
+        if (!group.getTrouble().isEmpty()) {
+            part.setTrouble("the group has trouble; a user who may describe all its topics sees which");
+        }
+        return part.build();
+    }
+}

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.report;
+
+import io.quorate.internal.v1.LogReport;
+import io.quorate.logstore.SegmentInfo;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.hosting.HostedReplica;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.seam.GuardedLoop;
+import io.quorate.raft.RaftCore;
+import io.quorate.raft.log.NodeId;
+import io.quorate.v1.Group;
+import io.quorate.v1.Topic;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Looks at all replicas and partitions of this node. That takes milliseconds with thousands of them, so it works in
+ * slices, and shares each result for longer the more replicas there are. Event loop only.
+ */
+final class Census {
+    /** @param troubled each with only the fields that the diagnosis of the cluster needs */
+    record Roles(List<Group> troubled, int leaders) {}
+
+    record Logs(List<LogReport> all, long bytes) {}
+
+    /** With 12,000 replicas a result is shared for two seconds. */
+    private static final int REPLICAS_PER_MILLI = 6;
+
+    /** A disk that fails takes all replicas with it. A status names only the first few. */
+    private static final int MAX_FAILURE_TEXTS = 50;
+
+    private final GuardedLoop loop;
+    private final Sources node;
+    private final Load load;
+    private final Shared<Roles> roles;
+    private final Shared<Logs> logs;
+    private final Shared<List<Topic>> topics;
+
+    /** The sequence of the last event when the roles were last counted. */
+    private long eventAtRoles;
+
+    Census(GuardedLoop loop, Sources node, Load load) {
+        this.loop = loop;
+        this.node = node;
+        this.load = load;
+        roles = new Shared<>(loop, node.replicas()::count, this::countRoles);
+        logs = new Shared<>(loop, node.replicas()::count, this::measureLogs);
+        topics = new Shared<>(
+                loop, () -> List.of(node.registryIndex(), node.leaders().changes(), node.unheard()), this::listTopics);
+    }
+
+    /** Roles rarely change without an event, so the result is shared for twice as long while there is none. */
+    void roles(Consumer<Roles> then) {
+        roles.get((node.recorder().lastSequence() == eventAtRoles ? 2 : 1) * shareMillis(), then);
+    }
+
+    /** @param patience multiplies the time for which a result is shared */
+    void logs(int patience, Consumer<Logs> then) {
+        logs.get(patience * shareMillis(), then);
+    }
+
+    /** Answers with all topics and their leaders. The list stays the same object until one of them changes. */
+    void topics(Consumer<List<Topic>> then) {
+        topics.get(Long.MAX_VALUE, then);
+    }
+
+    private long shareMillis() {
+        return node.replicas().count() / REPLICAS_PER_MILLI;
+    }
+
+    private void listTopics(Consumer<List<Topic>> then) {
+        List<Topic> found = new ArrayList<>();
+        Slices.each(
+                loop,
+                List.copyOf(node.registry().topics().values()).iterator(),
+                topic -> topic.partitions().size() + 2,
+                topic -> found.add(ViewCodec.toProto(node.topics().apply(topic))),
+                () -> then.accept(found));
+    }
+
+    private void countRoles(Consumer<Roles> then) {
+        eventAtRoles = node.recorder().lastSequence();
+        List<Group> troubled = new ArrayList<>();
+        int[] leaders = {0};
+        int[] texts = {0};
+        Consumer<Long> look = groupId -> {
+            Optional<Replica> sound = node.replicas().replica(groupId).filter(Census::isSound);
+            if (sound.isEmpty()) {
+                node.replicas().view(groupId).ifPresent(view -> {
+                    Group whole = ViewCodec.toProto(view);
+                    boolean named = !view.failure().isEmpty() && texts[0]++ < MAX_FAILURE_TEXTS;
+                    troubled.add(Group.newBuilder()
+                            .setGroupId(groupId)
+                            .setRole(whole.getRole())
+                            .setLastIndex(whole.getLastIndex())
+                            .setUncommittedMs(whole.getUncommittedMs())
+                            .setFailure(
+                                    named || view.failure().isEmpty() ? view.failure() : "`quorate explain` says why")
+                            .build());
+                });
+            } else if (sound.get().core().role() == RaftCore.Role.LEADER) {
+                leaders[0]++;
+            }
+        };
+        Slices.each(loop, node.replicas().groupIds(), look, () -> then.accept(new Roles(troubled, leaders[0])));
+    }
+
+    private static boolean isSound(Replica replica) {
+        RaftCore core = replica.core();
+        return replica.isRunning()
+                && !replica.isQuarantined()
+                && !replica.health().isStuck()
+                && core.lastIndex() > 0
+                && (long) core.ticksWithoutCommit() * replica.context().disk().tickMillis()
+                        < ClusterSnapshot.GroupView.STUCK_MILLIS;
+    }
+
+    private void measureLogs(Consumer<Logs> then) {
+        List<LogReport> found = new ArrayList<>();
+        long[] bytes = {0};
+        Slices.each(
+                loop,
+                node.replicas().groupIds(),
+                groupId -> logOf(groupId).ifPresent(log -> {
+                    found.add(log.build());
+                    bytes[0] += log.getBytes();
+                }),
+                () -> then.accept(new Logs(found, bytes[0])));
+    }
+
+    /** Empty unless this node has a replica that runs. */
+    Optional<LogReport.Builder> logOf(long groupId) {
+        return node.replicas()
+                .hosted(groupId)
+                .filter(hosted -> hosted.replica().isRunning())
+                .map(this::measure);
+    }
+
+    private LogReport.Builder measure(HostedReplica hosted) {
+        Replica replica = hosted.replica();
+        RaftCore core = replica.core();
+        // After a start, the entries that are not applied yet are only on the disk.
+        long committed = core.offsetAt(core.commitIndex() + 1)
+                .orElseGet(() -> hosted.view().highWatermark());
+        LogReport.Builder log = LogReport.newBuilder()
+                .setGroupId(replica.name().groupId())
+                .setGeneration(core.term())
+                .setLeaderId(
+                        core.leader().map(MemberId::node).map(NodeId::value).orElse(0))
+                .setLowWatermark(replica.lowWatermark())
+                .setCommittedOffset(committed)
+                .setDurableOffset(core.offsetAt(core.durableIndex() + 1).orElse(committed))
+                .setReceivedOffset(core.nextOffset())
+                .setIdle(core.isQuiescent())
+                .setVoter(core.membership().isVoter(core.self()));
+        if (!replica.isBeingReplaced()) {
+            long bytes = 0;
+            for (SegmentInfo segment : replica.store().segments()) {
+                bytes += segment.bytes();
+            }
+            log.setBytes(bytes)
+                    .setLowWatermark(
+                            Math.max(replica.lowWatermark(), replica.store().firstOffset()));
+        }
+        load.addRates(log);
+        return log;
+    }
+}

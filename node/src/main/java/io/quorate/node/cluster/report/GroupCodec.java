@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.report;
+
+import io.quorate.node.api.GroupDescription;
+import io.quorate.node.api.GroupOffsets;
+import io.quorate.v1.ConsumerGroup;
+import io.quorate.v1.ConsumerGroupKind;
+import io.quorate.v1.ConsumerGroupState;
+import io.quorate.v1.DescribeGroupResponse;
+import io.quorate.v1.GroupMember;
+import io.quorate.v1.GroupPartition;
+import java.util.List;
+
+/** Converts the descriptions of consumer groups to {@code quorate.v1} messages. */
+public final class GroupCodec {
+    private GroupCodec() {}
+
+    public static DescribeGroupResponse description(GroupDescription group) {
+        DescribeGroupResponse.Builder response = head(group).addAllPartitions(positions(group.partitions()));
+        group.members().forEach(member -> addMember(response, member));
+        return response.build();
+    }
+
+    /** Leaves out the members and the positions. */
+    static DescribeGroupResponse.Builder head(GroupDescription group) {
+        return DescribeGroupResponse.newBuilder()
+                .setGroup(summary(group.summary()))
+                .setExpireTimeMs(group.expireTimeMillis())
+                .setNowMs(group.nowMillis())
+                .setTrouble(group.trouble());
+    }
+
+    static void addMember(DescribeGroupResponse.Builder response, GroupDescription.MemberView member) {
+        response.addMembers(GroupMember.newBuilder()
+                .setMemberId(member.memberId())
+                .setInstanceId(member.instanceId())
+                .setClient(member.client())
+                .addAllTopics(member.topics())
+                .setSessionTimeoutMs(member.sessionMillis())
+                .setSilentMs(member.silentMillis())
+                .setConnected(member.connected()));
+    }
+
+    /** Leaves out the text of the commit. Those of one group may be larger than an answer to a peer. */
+    static GroupPartition forReport(GroupOffsets.Position position) {
+        return position(position).clearText().build();
+    }
+
+    public static ConsumerGroup summary(GroupDescription.Summary group) {
+        return ConsumerGroup.newBuilder()
+                .setName(group.name())
+                .setKind(ConsumerGroupKind.valueOf("CONSUMER_GROUP_KIND_" + group.kind()))
+                .setState(ConsumerGroupState.valueOf("CONSUMER_GROUP_STATE_" + group.state()))
+                .setGeneration(group.generation())
+                .setMembers(group.members())
+                .setCoordinatorId(group.coordinatorId())
+                .setCoordinatorPartition(group.coordinatorPartition())
+                .build();
+    }
+
+    public static List<GroupPartition> positions(List<GroupOffsets.Position> positions) {
+        return positions.stream().map(position -> position(position).build()).toList();
+    }
+
+    private static GroupPartition.Builder position(GroupOffsets.Position position) {
+        GroupPartition.Builder message = GroupPartition.newBuilder()
+                .setTopic(position.partition().topic())
+                .setPartition(position.partition().partition())
+                .setGroupId(position.partition().groupId())
+                .setNextOwner(position.nextOwner());
+        position.committed().ifPresent(committed -> message.setCommitted(committed.offset())
+                .setText(committed.text())
+                .setCommitTimeMs(committed.timeMillis()));
+        position.owner().ifPresent(owner -> message.setOwner(owner.memberId())
+                .setOwnerGeneration(owner.generation())
+                .setRevoking(owner.revoking()));
+        position.marks().ifPresent(marks -> message.setLowWatermark(marks.lowWatermark())
+                .setHighWatermark(marks.highWatermark()));
+        position.lag().ifPresent(message::setLag);
+        return message;
+    }
+}

@@ -1,0 +1,344 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.report;
+
+import io.quorate.internal.v1.GroupReport;
+import io.quorate.internal.v1.LogPlace;
+import io.quorate.internal.v1.LogReport;
+import io.quorate.internal.v1.NodeReport;
+import io.quorate.internal.v1.PartitionChoice;
+import io.quorate.internal.v1.ReportRequest;
+import io.quorate.node.api.GroupDescription;
+import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.ask.ProtobufKind;
+import io.quorate.node.cluster.coordinator.GroupReports;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.replication.group.ReplicaObserver.GroupGauge;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.seam.GuardedLoop;
+import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.DescribeGroupResponse;
+import io.quorate.v1.ListGenerationsRequest;
+import io.quorate.v1.NodeSetting;
+import io.quorate.v1.Topic;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the reports of this node, for itself and for its peers. It only looks: it asks no majority, and wakes no idle
+ * group. A bug here is logged, and does not stop the node. Event loop only.
+ */
+public final class Reporter {
+    /** @param settings empty if the node was not started from a configuration */
+    public record Program(String version, String commit, List<NodeSetting> settings) {}
+
+    public static final ProtobufKind<ReportRequest, NodeReport> KIND =
+            new ProtobufKind<>(10, ReportRequest.parser(), NodeReport.parser());
+
+    /** Limits the memory of the reports under way, which may wait for a disk that hangs. */
+    private static final int MAX_PROBES = 64;
+
+    /** A chart needs the size of all logs less often than a list does. */
+    private static final int CHART_PATIENCE = 15;
+
+    private final GuardedLoop loop;
+    private final Supplier<NodeApi> api;
+    private final Load load;
+    private final Program program;
+    private final long startNanos;
+    private @Nullable Admitted admitted;
+    private int probes;
+
+    /** @param loop must survive a bug in a task; see {@link GuardedLoop#ofPart} */
+    public Reporter(GuardedLoop loop, Supplier<NodeApi> api, Load load, Program program) {
+        this.loop = loop;
+        this.api = api;
+        this.load = load;
+        this.program = program;
+        this.startNanos = loop.clock().nanoTime();
+    }
+
+    /** Call it when the node is admitted. From now on, it answers its peers. */
+    public void attach(Sources node) {
+        admitted = new Admitted(node, new Census(loop, node, load));
+        KIND.register(
+                node.questions(),
+                (request, answer) -> loop.run(() -> report(request, report -> answer.accept(new Result.Ok<>(report)))));
+    }
+
+    /** Empty unless the node is admitted. */
+    public Optional<Sources> sources() {
+        return active().map(parts -> parts.node);
+    }
+
+    private Optional<Admitted> active() {
+        return Optional.ofNullable(admitted)
+                .filter(parts -> !parts.node.withdrawn().getAsBoolean());
+    }
+
+    /** The view of this node without topics and replicas. */
+    public DescribeClusterResponse view() {
+        return ViewCodec.toProto(api.get().viewOf(""), program.version(), program.commit());
+    }
+
+    /** A node that is not admitted reports only its view and its settings. */
+    public void report(ReportRequest request, Consumer<NodeReport> then) {
+        report(view(), request, then);
+    }
+
+    /** @param view what {@link #view} has returned in this turn of the loop */
+    public void report(DescribeClusterResponse view, ReportRequest request, Consumer<NodeReport> then) {
+        NodeReport.Builder report = NodeReport.newBuilder()
+                .setView(view)
+                .setUptimeMs(TimeUnit.NANOSECONDS.toMillis(loop.clock().nanoTime() - startNanos))
+                .addAllSettings(request.getSettings() ? program.settings() : List.of());
+        List<Consumer<Runnable>> steps =
+                active().map(parts -> parts.steps(request, report)).orElse(List.of());
+        run(steps.iterator(), () -> then.accept(report.build()));
+    }
+
+    private static void run(Iterator<Consumer<Runnable>> steps, Runnable then) {
+        if (steps.hasNext()) {
+            steps.next().accept(() -> run(steps, then));
+        } else {
+            then.run();
+        }
+    }
+
+    private final class Admitted {
+        private final Sources node;
+        private final Census census;
+
+        Admitted(Sources node, Census census) {
+            this.node = node;
+            this.census = census;
+        }
+
+        /** Each step adds a part to the report, and then runs its argument. */
+        List<Consumer<Runnable>> steps(ReportRequest request, NodeReport.Builder report) {
+            List<Consumer<Runnable>> steps = new ArrayList<>();
+            if (request.getTroubles()) {
+                report.setLastEventSequence(node.recorder().lastSequence());
+                steps.add(next -> addTroubles(request, report.getViewBuilder(), next));
+            }
+            if (request.getLoadSeconds() != 0) {
+                steps.add(next -> addLoad(request.getLoadSeconds(), report, next));
+            }
+            if (request.getSizes()) {
+                steps.add(next -> addSizes(request, report, next));
+            }
+            if (request.getReplicasCount() > 0) {
+                steps.add(next -> addReplicas(request.getReplicasList(), report, next));
+            }
+            if (request.hasEvents()) {
+                steps.add(next -> new EventSelection(loop, node, request.getEvents(), report, next).start());
+            }
+            if (request.hasGroupPrefix() || !request.getGroup().isEmpty()) {
+                steps.add(next -> addGroups(request, report, next));
+            }
+            if (request.getPlacesCount() > 0) {
+                steps.add(next -> addPlaces(request.getPlacesList(), report, next));
+            }
+            if (request.getMajorities()) {
+                report.setStartId(startNanos).setCaughtUp(api.get().isCaughtUp());
+                steps.add(next -> Majorities.addTo(report, loop, node, next));
+            }
+            if (request.hasGenerations()) {
+                steps.add(next -> addGenerations(request.getGenerations(), report, next));
+            }
+            return steps;
+        }
+
+        private void addTroubles(ReportRequest request, DescribeClusterResponse.Builder view, Runnable next) {
+            boolean knowsMore = node.registryIndex() > request.getRegistryIndex()
+                    || !node.unheard().containsAll(request.getUnheardNodeIdsList());
+            census.roles(roles -> {
+                view.addAllLocalGroups(roles.troubled());
+                if (knowsMore) {
+                    census.topics(topics -> {
+                        view.addAllTopics(topics);
+                        next.run();
+                    });
+                } else {
+                    next.run();
+                }
+            });
+        }
+
+        private void addLoad(int seconds, NodeReport.Builder report, Runnable next) {
+            census.roles(roles -> census.logs(CHART_PATIENCE, logs -> {
+                report.setLoad(load.during(seconds).setLeaders(roles.leaders()).setStoredBytes(logs.bytes()));
+                next.run();
+            }));
+        }
+
+        private void addSizes(ReportRequest request, NodeReport.Builder report, Runnable next) {
+            int self = report.getView().getNodeId();
+            census.logs(1, logs -> {
+                for (LogReport log : logs.all()) {
+                    int leader = log.getLeaderId();
+                    if (leader == self
+                            || leader == 0
+                            || request.getUnheardNodeIdsList().contains(leader)) {
+                        report.addLogs(log);
+                    }
+                }
+                next.run();
+            });
+        }
+
+        private void addReplicas(List<PartitionChoice> choices, NodeReport.Builder report, Runnable next) {
+            List<Long> groupIds = new ArrayList<>();
+            for (PartitionChoice choice : choices) {
+                node.registry().topic(choice.getTopic()).ifPresent(topic -> {
+                    List<Integer> numbers = choice.getPartitionsList();
+                    boolean exist =
+                            numbers.stream().allMatch(number -> topic.findPartition(number) instanceof Result.Ok);
+                    Topic chosen = exist && !numbers.isEmpty()
+                            ? partOf(topic, numbers)
+                            : ViewCodec.toProto(node.topics().apply(topic));
+                    report.getViewBuilder().addTopics(chosen);
+                    if (exist) {
+                        chosen.getPartitionsList().forEach(partition -> groupIds.add(partition.getGroupId()));
+                    }
+                });
+            }
+            Consumer<Long> add = groupId -> {
+                node.replicas()
+                        .view(groupId)
+                        .map(node.withLag())
+                        .map(ViewCodec::toProto)
+                        .ifPresent(report.getViewBuilder()::addLocalGroups);
+                census.logOf(groupId).ifPresent(report::addLogs);
+            };
+            Slices.each(loop, groupIds, add, next);
+        }
+
+        /** Spares the work for the other partitions, because a watch asks up to four times a second. */
+        private Topic partOf(TopicState topic, List<Integer> numbers) {
+            TopicState part = new TopicState(
+                    topic.name(),
+                    topic.replicationFactor(),
+                    topic.settings(),
+                    numbers.stream().map(topic.partitions()::get).toList());
+            Topic.Builder message = ViewCodec.toProto(node.topics().apply(part)).toBuilder();
+            for (int at = 0; at < numbers.size(); at++) {
+                message.getPartitionsBuilder(at).setPartition(numbers.get(at));
+            }
+            return message.build();
+        }
+
+        private void addGroups(ReportRequest request, NodeReport.Builder report, Runnable next) {
+            SortedMap<Integer, GroupReports> coordinators = node.coordinators().get();
+            report.addAllCoordinated(coordinators.keySet());
+            if (!request.hasGroupPrefix()) {
+                for (GroupReports groups : coordinators.values()) {
+                    if (groups.outline(request.getGroup()) instanceof Result.Ok<GroupReports.Outline> found) {
+                        addGroup(found.value(), report, next);
+                        return;
+                    }
+                }
+                next.run();
+                return;
+            }
+            Map<String, GroupGauge> gauges = new LinkedHashMap<>();
+            load.groups().forEach(gauge -> gauges.put(gauge.name(), gauge));
+            List<GroupDescription.Summary> found = coordinators.values().stream()
+                    .flatMap(groups -> groups.list().stream())
+                    .filter(group -> group.name().startsWith(request.getGroupPrefix()))
+                    .toList();
+            Consumer<GroupDescription.Summary> add = summary -> {
+                GroupReport.Builder group = GroupReport.newBuilder().setGroup(GroupCodec.summary(summary));
+                GroupGauge gauge = gauges.get(summary.name());
+                if (gauge != null) {
+                    group.setMeasured(true);
+                    gauge.lagByTopic()
+                            .forEach((topic, lag) ->
+                                    lag.ifPresent(group.addTopicsBuilder().setTopic(topic)::setLag));
+                }
+                report.addGroups(group);
+            };
+            Slices.each(loop, found, add, next);
+        }
+
+        private void addGroup(GroupReports.Outline outline, NodeReport.Builder report, Runnable next) {
+            DescribeGroupResponse.Builder group = GroupCodec.head(outline.group());
+            Runnable addPositions = () -> Slices.each(
+                    loop,
+                    outline.positions(),
+                    position -> 1,
+                    position -> group.addPartitions(GroupCodec.forReport(position)),
+                    () -> {
+                        report.setGroup(group);
+                        next.run();
+                    });
+            Slices.each(
+                    loop,
+                    outline.group().members().iterator(),
+                    member -> 1 + member.topics().size(),
+                    member -> GroupCodec.addMember(group, member),
+                    addPositions);
+        }
+
+        private void addPlaces(List<LogPlace> places, NodeReport.Builder report, Runnable next) {
+            List<LogReport.Builder> logs = new ArrayList<>();
+            List<Map.Entry<LogReport.Builder, Long>> unread = new ArrayList<>();
+            Consumer<LogPlace> measure = place -> node.replicas()
+                    .replica(place.getGroupId())
+                    .filter(Replica::isReadyLeader)
+                    .flatMap(leader -> census.logOf(place.getGroupId()))
+                    .ifPresent(log -> {
+                        logs.add(log);
+                        long offset = Math.max(place.getOffset(), log.getLowWatermark());
+                        if (offset < log.getCommittedOffset()) {
+                            unread.add(Map.entry(log, offset));
+                        }
+                    });
+            Runnable add = () -> Slices.each(loop, logs, report::addLogs, next);
+            Slices.each(
+                    loop, places, measure, () -> probe((probe, done) -> probe.addTimes(unread.iterator(), done), add));
+        }
+
+        private void addGenerations(ListGenerationsRequest request, NodeReport.Builder report, Runnable next) {
+            Result<TopicState.PartitionState> partition =
+                    node.registry().findPartition(new TopicPartition(request.getTopic(), request.getPartition()));
+            Optional<Replica> replica = partition instanceof Result.Ok<TopicState.PartitionState> found
+                    ? node.replicas().replica(found.value().groupId()).filter(Replica::isRunning)
+                    : Optional.empty();
+            if (replica.isEmpty()) {
+                next.run();
+                return;
+            }
+            probe(
+                    (probe, done) -> probe.generations(replica.get(), request, generations -> {
+                        generations.ifPresent(report::setGenerations);
+                        done.run();
+                    }),
+                    next);
+        }
+
+        /** Skips the work if too many reports wait for the disk. The report then lacks that part. */
+        private void probe(BiConsumer<LogProbe, Runnable> work, Runnable next) {
+            if (probes >= MAX_PROBES) {
+                next.run();
+                return;
+            }
+            probes++;
+            work.accept(new LogProbe(loop, node), () -> {
+                probes--;
+                next.run();
+            });
+        }
+    }
+}

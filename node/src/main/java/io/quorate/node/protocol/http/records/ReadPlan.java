@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.http.records;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.protocol.http.exchange.NodeCalls;
+import io.quorate.node.protocol.http.exchange.Problem;
+import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
+import io.quorate.node.protocol.rpc.TopicCursor;
+import io.quorate.node.protocol.rpc.TopicRecords;
+import io.quorate.v1.FindOffsetRequest;
+import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.ReadRequest;
+import io.quorate.v1.ReadResponse;
+import io.quorate.v1.ReadTopicRequest;
+import io.quorate.v1.Topic;
+import io.quorate.wire.session.SessionToken;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * Finds where a read of a topic starts and ends in each partition, as freshly as the client has asked for. This happens
+ * before the first record, so that every cursor has all positions. HTTP loop only.
+ */
+final class ReadPlan {
+    /** One partition of the read. */
+    static final class Range {
+        final int partition;
+        final long groupId;
+
+        /** The offset after the last record that has come from the node. */
+        long nextOffset;
+
+        /** Where a read that does not follow ends. */
+        long endOffset;
+
+        long lowWatermark;
+        long highWatermark;
+
+        private Range(Topic topic, int partition) {
+            this.partition = partition;
+            this.groupId = topic.getPartitions(partition).getGroupId();
+        }
+    }
+
+    final List<Range> ranges = new ArrayList<>();
+
+    /** The position after the records that the client has got. */
+    final TopicCursor cursor;
+
+    private final ReadTopicRequest request;
+    private final long groupId;
+    private Optional<SessionToken> session = Optional.empty();
+
+    /** The worst of all partitions; empty if one of them can prove no bound. */
+    private OptionalLong stalenessMillis = OptionalLong.of(0);
+
+    private Optional<Problem> refusal = Optional.empty();
+
+    ReadPlan(ReadTopicRequest request, Topic topic) throws InvalidRequestException {
+        int count = topic.getPartitionsCount();
+        this.request = request;
+        this.groupId = topic.getPartitions(0).getGroupId();
+        this.cursor = TopicCursor.parse(request.getCursor(), topic.getName(), groupId, count);
+        TopicRecords.partitions(request.getPartitionsList(), topic.getName(), count)
+                .forEach(partition -> ranges.add(new Range(topic, partition)));
+    }
+
+    void locate(TopicCalls topicCalls, Runnable then, Consumer<Problem> onRefused) {
+        topicCalls.forEach(
+                ranges, this::locate, () -> refusal.or(this::whyOutOfRange).ifPresentOrElse(onRefused, () -> {
+                    shareMaxRecords();
+                    then.run();
+                }));
+    }
+
+    private void locate(Range range, NodeCalls calls, Runnable done) {
+        if (refusal.isPresent()) {
+            done.run();
+            return;
+        }
+        // Unlike GetTail, a read of nothing needs the right to read. So its lack is refused before the response begins.
+        ReadRequest.Builder tail = ReadRequest.newBuilder()
+                .setLatest(true)
+                .setTopic(request.getTopic())
+                .setPartition(range.partition)
+                .setGroupId(range.groupId)
+                .setConsistency(request.getConsistency());
+        if (request.hasSessionToken()) {
+            tail.setSessionToken(request.getSessionToken());
+        }
+        if (request.hasMaxStalenessMs()) {
+            tail.setMaxStalenessMs(request.getMaxStalenessMs());
+        }
+        Consumer<Problem> onRefused = problem -> {
+            refusal = Optional.of(problem.with("partition", range.partition));
+            done.run();
+        };
+        Consumer<ReadResponse> onTail = marks -> {
+            note(range, marks);
+            OptionalLong known = cursor.position(range.partition);
+            if (known.isPresent() || !request.hasAppendTimeMs()) {
+                startAt(range, known.orElse(request.getLatest() ? range.highWatermark : range.lowWatermark), done);
+            } else {
+                calls.ask(
+                        LogServiceGrpc.getFindOffsetMethod(),
+                        timeIn(tail, marks),
+                        found -> startAt(range, Math.min(found.getOffset(), range.highWatermark), done),
+                        onRefused);
+            }
+        };
+        calls.ask(LogServiceGrpc.getReadMethod(), tail.build(), onTail, onRefused);
+    }
+
+    /** As fresh as the tail: a replica that is behind would name its own end, and so records before the time. */
+    private FindOffsetRequest timeIn(ReadRequest.Builder tail, ReadResponse marks) {
+        FindOffsetRequest.Builder find = FindOffsetRequest.newBuilder()
+                .setTopic(tail.getTopic())
+                .setPartition(tail.getPartition())
+                .setGroupId(tail.getGroupId())
+                .setAppendTimeMs(request.getAppendTimeMs())
+                .setConsistency(tail.getConsistency());
+        if (marks.hasSessionToken()) {
+            find.setSessionToken(marks.getSessionToken());
+        }
+        if (tail.hasMaxStalenessMs()) {
+            find.setMaxStalenessMs(tail.getMaxStalenessMs());
+        }
+        return find.build();
+    }
+
+    private void note(Range range, ReadResponse marks) {
+        range.lowWatermark = marks.getLowWatermark();
+        range.highWatermark = marks.getHighWatermark();
+        range.endOffset = marks.getHighWatermark();
+        if (marks.hasSessionToken()) {
+            session =
+                    Optional.of(session.orElse(SessionToken.EMPTY).merge(SessionToken.parse(marks.getSessionToken())));
+        }
+        stalenessMillis = stalenessMillis.isPresent() && marks.hasStalenessMs()
+                ? OptionalLong.of(Math.max(stalenessMillis.getAsLong(), marks.getStalenessMs()))
+                : OptionalLong.empty();
+    }
+
+    private void startAt(Range range, long offset, Runnable done) {
+        range.nextOffset = offset;
+        cursor.set(range.partition, offset);
+        done.run();
+    }
+
+    private boolean isLinearizable() {
+        return switch (request.getConsistency()) {
+            case CONSISTENCY_UNSPECIFIED, CONSISTENCY_LEADER, CONSISTENCY_LINEARIZABLE_ANY_REPLICA -> true;
+            default -> false;
+        };
+    }
+
+    private Optional<Problem> whyOutOfRange() {
+        for (Range range : ranges) {
+            String place = "the cursor is at offset " + range.nextOffset + " of partition " + range.partition;
+            if (range.nextOffset < range.lowWatermark) {
+                TopicCursor skipping = cursor.copy();
+                ranges.forEach(each -> skipping.set(each.partition, Math.max(each.nextOffset, each.lowWatermark)));
+                return Optional.of(Problem.of(Refusal.of(
+                                Reason.TRIMMED,
+                                place + ", whose records below " + range.lowWatermark
+                                        + " were deleted; to do without them, go on with the metadata cursor_after_gap")
+                        .with("partition", range.partition)
+                        .with("low_watermark", range.lowWatermark)
+                        .with("cursor_after_gap", skipping.toText())));
+            }
+            if (range.nextOffset > range.highWatermark) {
+                String ends = place + ", which ends at " + range.highWatermark;
+                return Optional.of(
+                        isLinearizable()
+                                ? Problem.of(Refusal.of(Reason.BEYOND_TAIL, ends + "; start without a cursor")
+                                        .with("partition", range.partition)
+                                        .with("high_watermark", range.highWatermark))
+                                : Problem.unavailable(ends + " on this replica; try again, or ask another node"));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Each partition gets an equal share, so that a busy one cannot keep the others out of every page. */
+    private void shareMaxRecords() {
+        long left = request.getMaxRecords();
+        if (left > 0) {
+            List<Range> shortestFirst = ranges.stream()
+                    .sorted(Comparator.comparingLong(range -> range.endOffset - range.nextOffset))
+                    .toList();
+            for (int index = 0; index < shortestFirst.size(); index++) {
+                Range range = shortestFirst.get(index);
+                long share = Math.min(range.endOffset - range.nextOffset, left / (shortestFirst.size() - index));
+                range.endOffset = range.nextOffset + share;
+                left -= share;
+            }
+        }
+    }
+
+    /** Adds the partitions that the topic has got since, and returns whether there are any. */
+    boolean grow(Topic topic) {
+        int known = cursor.partitions();
+        // The reads of the old partitions report a topic that was created again.
+        if (topic.getPartitionsCount() <= known || topic.getPartitions(0).getGroupId() != groupId) {
+            return false;
+        }
+        cursor.growTo(topic.getPartitionsCount());
+        for (int partition = known; partition < topic.getPartitionsCount(); partition++) {
+            ranges.add(new Range(topic, partition));
+        }
+        return true;
+    }
+
+    /** The cursor after a whole read that does not follow. */
+    String endCursor() {
+        TopicCursor end = cursor.copy();
+        ranges.forEach(range -> end.set(range.partition, range.endOffset));
+        return end.toText();
+    }
+
+    /** The records that a read that does not follow has still to get. */
+    long recordsToRead() {
+        return ranges.stream()
+                .mapToLong(range -> range.endOffset - range.nextOffset)
+                .sum();
+    }
+
+    /** The records after the cursor, as far as they are known. */
+    long recordsAfterCursor() {
+        return ranges.stream()
+                .mapToLong(range -> Math.max(
+                        0,
+                        range.highWatermark - cursor.position(range.partition).orElseThrow()))
+                .sum();
+    }
+
+    OptionalLong stalenessMillis() {
+        return stalenessMillis;
+    }
+
+    /** The session's token with all watermarks that the read has seen; empty if the client has no session. */
+    Optional<String> sessionToken() {
+        return session.map(token -> {
+            TreeMap<Long, SessionToken.Seen> seen = new TreeMap<>();
+            ranges.forEach(
+                    range -> seen.put(range.groupId, new SessionToken.Seen(range.lowWatermark, range.highWatermark)));
+            return token.merge(new SessionToken(token.cluster(), 0, seen)).text();
+        });
+    }
+}

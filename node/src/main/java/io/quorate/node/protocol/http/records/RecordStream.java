@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.http.records;
+
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.protocol.http.exchange.Exchange;
+import io.quorate.node.protocol.http.exchange.NodeCalls;
+import io.quorate.node.protocol.http.exchange.Problem;
+import io.quorate.node.protocol.http.exchange.StreamedResponse;
+import io.quorate.node.protocol.http.json.BadInputException;
+import io.quorate.node.protocol.http.json.JsonOutput;
+import io.quorate.node.protocol.http.json.Schemas;
+import io.quorate.node.protocol.http.json.Shape;
+import io.quorate.v1.Consistency;
+import io.quorate.v1.DescribeTopicRequest;
+import io.quorate.v1.ReadRecord;
+import io.quorate.v1.ReadRequest;
+import io.quorate.v1.ReadResponse;
+import io.quorate.v1.Topic;
+import io.quorate.v1.TopicServiceGrpc;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends records as JSON lines or, if the read follows the log, as server-sent events. The next piece is made only when
+ * the client has taken the last one. HTTP loop only.
+ *
+ * <p>The id of an event is the position after it: the partition's group id and the next offset. With the group id, a
+ * client that resumes notices a topic that was deleted and created again.
+ */
+public final class RecordStream extends StreamedResponse implements ResumingRead.Sink {
+    private static final Shape RECORD = Shape.of(ReadRecord.getDescriptor());
+    private static final Pattern POSITION = Pattern.compile("([1-9][0-9]{0,17}):([0-9]{1,18})");
+
+    private final NodeCalls calls;
+    private final ReadRequest.Builder request;
+    private @Nullable ResumingRead read;
+
+    public RecordStream(Exchange exchange, NodeCalls calls, ReadRequest request) {
+        super(exchange, request.getFollow() ? EVENTS : LINES);
+        this.calls = calls;
+        this.request = request.toBuilder();
+    }
+
+    @Override
+    public void start() {
+        exchange.header(LAST_EVENT_ID).filter(id -> !id.isEmpty()).ifPresent(this::resumeAt);
+        if (request.getGroupId() != 0) {
+            open();
+            return;
+        }
+        DescribeTopicRequest describe =
+                DescribeTopicRequest.newBuilder().setTopic(request.getTopic()).build();
+        calls.ask(
+                TopicServiceGrpc.getDescribeTopicMethod(),
+                describe,
+                answer -> onDescribed(answer.getTopic()),
+                this::onRefused);
+    }
+
+    /** The header overrides the query, because a browser reconnects with the same address. */
+    private void resumeAt(String id) {
+        Matcher position = POSITION.matcher(id);
+        if (!position.matches()) {
+            throw new BadInputException(
+                    LAST_EVENT_ID,
+                    "must be the id of an event, such as 7:42, not " + BadInputException.quoted(id)
+                            + "; to start at an offset, use ?offset=42");
+        }
+        request.setGroupId(Long.parseLong(position.group(1))).setOffset(Long.parseLong(position.group(2)));
+    }
+
+    private void onDescribed(Topic topic) {
+        long partition = Integer.toUnsignedLong(request.getPartition());
+        if (partition >= topic.getPartitionsCount()) {
+            String message = "topic " + topic.getName() + " has the partitions 0 to " + (topic.getPartitionsCount() - 1)
+                    + ", not " + partition;
+            onRefused(Problem.of(Refusal.of(Reason.UNKNOWN_PARTITION, message)
+                    .with("topic", topic.getName())
+                    .with("partition", partition)));
+        } else {
+            request.setGroupId(topic.getPartitions(request.getPartition()).getGroupId());
+            open();
+        }
+    }
+
+    private void open() {
+        read = new ResumingRead(exchange, calls, new ResponseMemory(exchange, 0), request.build(), this);
+        read.next();
+    }
+
+    @Override
+    public void onResponse(ReadResponse response) {
+        if (isOver()) {
+            return;
+        }
+        JsonOutput piece = new JsonOutput();
+        boolean first = !hasBegun();
+        if (first) {
+            begin().put("Quorate-Group-Id", request.getGroupId())
+                    .put("Quorate-Low-Watermark", response.getLowWatermark())
+                    .put("Quorate-High-Watermark", response.getHighWatermark());
+            if (response.hasSessionToken()) {
+                begin().put(SESSION_TOKEN, response.getSessionToken());
+            }
+            if (response.hasStalenessMs()) {
+                begin().put(STALENESS, response.getStalenessMs());
+            }
+            if (!events) {
+                begin().put(
+                                "Quorate-Record-Count",
+                                response.getRecordsCount()
+                                        + requireNonNull(read).recordsLeft());
+            }
+        }
+        // The first event gives the client a position, even if it gets no record before it reconnects. A session gets
+        // its token before the records that the token covers.
+        if (events && (first || response.getRecordsCount() == 0 || response.hasSessionToken())) {
+            piece.raw(first ? RECONNECT_SOON : "")
+                    .raw("event: watermarks\n" + idAndData(response.getNextOffset() - response.getRecordsCount()))
+                    .tree(marksIn(response))
+                    .raw("\n\n");
+        }
+        send(piece, response.getRecordsList().iterator());
+    }
+
+    private Map<String, Object> marksIn(ReadResponse response) {
+        Map<String, Object> marks = Schemas.object(
+                "lowWatermark",
+                Long.toString(response.getLowWatermark()),
+                "highWatermark",
+                Long.toString(response.getHighWatermark()));
+        if (response.hasSessionToken()) {
+            marks.put("sessionToken", response.getSessionToken());
+        }
+        if (response.hasStalenessMs() && request.getConsistency() != Consistency.CONSISTENCY_UNSPECIFIED) {
+            marks.put("stalenessMs", Long.toString(response.getStalenessMs()));
+        }
+        return marks;
+    }
+
+    private void send(JsonOutput piece, Iterator<ReadRecord> records) {
+        while (records.hasNext() && piece.sizeBytes() < PIECE_BYTES) {
+            ReadRecord record = records.next();
+            if (events) {
+                piece.raw(idAndData(record.getOffset() + 1))
+                        .message(RECORD, record)
+                        .raw("\n\n");
+            } else {
+                piece.message(RECORD, record).raw("\n");
+            }
+        }
+        write(piece, () -> onWritten(records));
+    }
+
+    private void onWritten(Iterator<ReadRecord> records) {
+        if (records.hasNext()) {
+            send(new JsonOutput(), records);
+        } else {
+            requireNonNull(read).next();
+        }
+    }
+
+    private String idAndData(long nextOffset) {
+        return "id: " + request.getGroupId() + ":" + nextOffset + "\ndata: ";
+    }
+
+    @Override
+    public void onEnd() {
+        end(new JsonOutput().raw(events ? "event: end\ndata: {}\n\n" : ""));
+    }
+}

@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server.metrics;
+
+import static java.util.Objects.requireNonNullElse;
+import static java.util.stream.Collectors.toSet;
+
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.quorate.node.api.ClusterView.GroupView;
+import io.quorate.node.api.ClusterView.ReplicaRole;
+import io.quorate.node.cluster.metadata.TopicName;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.LongFunction;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+
+/**
+ * Keeps the metrics by topic. A batch is counted for its group, and only a scrape looks up the group's topic. Event loop
+ * only, except for {@link #scrape}.
+ */
+final class TopicMetrics {
+    /** This many topics, the first by name, get their own label. The others share {@link #OTHER}. */
+    static final int MAX_TOPICS = 100;
+
+    /** No topic can have this name. */
+    static final String OTHER = "(other)";
+
+    /** Without a scraper, the counts of deleted topics would pile up. No node has this many replicas at once. */
+    private static final int MAX_UNSCRAPED_GROUPS = 1 << 16;
+
+    private static final class Traffic {
+        long appendedRecords;
+        long appendedBytes;
+        long readBytes;
+
+        void add(Traffic other) {
+            appendedRecords += other.appendedRecords;
+            appendedBytes += other.appendedBytes;
+            readBytes += other.readBytes;
+        }
+    }
+
+    /** The figures of one label. All but the traffic are those of the partitions that this node leads. */
+    private static final class Figures {
+        final Traffic traffic = new Traffic();
+        long led;
+        long highWatermarks;
+        long storedBytes;
+    }
+
+    private static final Traffic NO_TRAFFIC = new Traffic();
+
+    /** The traffic since the last update, by group id. */
+    private final Map<Long, Traffic> unscraped = new HashMap<>();
+
+    /** By label. An update replaces the map, and changes nothing in it afterwards. */
+    private volatile Map<String, Figures> figures = Map.of();
+
+    void onAppended(long groupId, int records, int sizeBytes) {
+        Traffic traffic = trafficOf(groupId);
+        traffic.appendedRecords += records;
+        traffic.appendedBytes += sizeBytes;
+    }
+
+    void onRead(long groupId, long sizeBytes) {
+        trafficOf(groupId).readBytes += sizeBytes;
+    }
+
+    private Traffic trafficOf(long groupId) {
+        if (unscraped.size() > MAX_UNSCRAPED_GROUPS) {
+            unscraped.clear();
+        }
+        return unscraped.computeIfAbsent(groupId, id -> new Traffic());
+    }
+
+    /** A counter goes on from its label's last value. So it never falls when a topic moves in or out of {@link #OTHER}. */
+    void update(List<String> topics, List<GroupView> replicas, LongFunction<OptionalLong> logBytes) {
+        Set<String> named = topics.stream().limit(MAX_TOPICS).collect(toSet());
+        Map<String, Figures> next = new HashMap<>();
+        for (GroupView group : replicas) {
+            if (!TopicName.isInternal(group.topic())) {
+                Figures topic = next.computeIfAbsent(named.contains(group.topic()) ? group.topic() : OTHER, this::goOn);
+                topic.traffic.add(requireNonNullElse(unscraped.get(group.groupId()), NO_TRAFFIC));
+                if (group.role() == ReplicaRole.LEADER) {
+                    topic.led++;
+                    topic.highWatermarks += group.highWatermark();
+                    topic.storedBytes += logBytes.apply(group.groupId()).orElse(0);
+                }
+            }
+        }
+        unscraped.clear();
+        figures = next;
+    }
+
+    private Figures goOn(String label) {
+        Figures next = new Figures();
+        Figures last = figures.get(label);
+        next.traffic.add(last == null ? NO_TRAFFIC : last.traffic);
+        return next;
+    }
+
+    /** Returns the metrics as of the last update. */
+    List<MetricSnapshot> scrape() {
+        Map<String, Figures> all = figures;
+        Predicate<Figures> any = topic -> true;
+        Predicate<Figures> led = topic -> topic.led > 0;
+        return List.of(
+                Snapshots.counter(
+                        "quorate_topic_append_records",
+                        "Records of a topic that this node has acknowledged, without duplicates.",
+                        values(all, any, topic -> topic.traffic.appendedRecords)),
+                Snapshots.counter(
+                        "quorate_topic_append_bytes",
+                        "Size of the batches of a topic that this node has acknowledged, without duplicates.",
+                        values(all, any, topic -> topic.traffic.appendedBytes)),
+                Snapshots.counter(
+                        "quorate_topic_read_bytes",
+                        "Size of the batches of a topic that this node has handed to readers.",
+                        values(all, any, topic -> topic.traffic.readBytes)),
+                Snapshots.gauge(
+                        "quorate_topic_partitions_led",
+                        "Partitions of a topic that this node leads.",
+                        values(all, led, topic -> topic.led)),
+                Snapshots.gauge(
+                        "quorate_topic_high_watermarks",
+                        "Sum of the high-water marks of the partitions of a topic that this node leads.",
+                        values(all, led, topic -> topic.highWatermarks)),
+                Snapshots.gauge(
+                        "quorate_topic_stored_bytes",
+                        "Size of the logs of the partitions of a topic that this node leads.",
+                        values(all, led, topic -> topic.storedBytes)));
+    }
+
+    private static Map<Labels, Double> values(
+            Map<String, Figures> all, Predicate<Figures> shown, ToLongFunction<Figures> value) {
+        Map<Labels, Double> values = new TreeMap<>();
+        all.forEach((label, topic) -> {
+            if (shown.test(topic)) {
+                values.put(Labels.of("topic", label), (double) value.applyAsLong(topic));
+            }
+        });
+        return values;
+    }
+}

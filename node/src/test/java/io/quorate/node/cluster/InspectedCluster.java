@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.VirtualCluster.Answer;
+import io.quorate.node.cluster.inspection.Inspector;
+import io.quorate.node.cluster.report.Load;
+import io.quorate.node.cluster.report.Reporter;
+import io.quorate.node.seam.GuardedLoop;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** Three virtual nodes that report to each other. The test asks node 1, and can hold up that node's worker. */
+final class InspectedCluster {
+    final VirtualCluster cluster = new VirtualCluster(3);
+    final Map<Integer, Reporter> reporters = new TreeMap<>();
+    final Inspector inspector;
+
+    /** The tasks that wait for the worker. */
+    final Queue<Runnable> queued = new ArrayDeque<>();
+
+    private boolean workerHangs;
+
+    InspectedCluster() {
+        this("1");
+    }
+
+    /** @param versionOfThird is part of each report of node 3 */
+    InspectedCluster(String versionOfThird) {
+        for (VirtualNode node : cluster.all()) {
+            int id = node.id().value();
+            node.onAdmitted = sources -> reporters.get(id).attach(sources);
+            node.start();
+            Reporter.Program program = new Reporter.Program(id == 3 ? versionOfThird : "1", "", List.of());
+            reporters.put(
+                    id,
+                    new Reporter(loopOf(node), node::api, new Load(node.loop().clock()), program));
+        }
+        cluster.awaitReady();
+        GuardedLoop loop = loopOf(cluster.node(1));
+        inspector =
+                new Inspector(loop, this::work, reporters.get(1), new Load(loop.clock()), cluster::currentTimeMillis);
+    }
+
+    private static GuardedLoop loopOf(VirtualNode node) {
+        return new GuardedLoop(node.loop(), node.onFatal);
+    }
+
+    private void work(Runnable task) {
+        if (workerHangs) {
+            queued.add(task);
+        } else {
+            task.run();
+        }
+    }
+
+    void hangWorker() {
+        workerHangs = true;
+    }
+
+    void releaseWorker() {
+        workerHangs = false;
+        while (!queued.isEmpty()) {
+            queued.remove().run();
+        }
+    }
+
+    <T> Answer<T> ask(Consumer<Consumer<Result<T>>> call) {
+        Answer<T> answer = new Answer<>();
+        call.accept(answer::take);
+        cluster.await("an answer of node 1", answer::isThere);
+        return answer;
+    }
+}

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.internal.v1.NodeReport;
+import io.quorate.internal.v1.ReportRequest;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.inspection.Visibility;
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.v1.ClusterStatus;
+import io.quorate.v1.GetGroupLagResponse;
+import io.quorate.v1.GetNodeConfigResponse;
+import io.quorate.v1.GroupPartition;
+import io.quorate.v1.Presence;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("A node that asks its peers for their reports")
+class ReportRoundsTest {
+    private static final Visibility EVERYTHING = new Visibility() {
+        @Override
+        public boolean cluster() {
+            return true;
+        }
+
+        @Override
+        public List<String> topics(List<String> all) {
+            return all;
+        }
+
+        @Override
+        public List<String> groups(List<String> all) {
+            return all;
+        }
+    };
+
+    /** Returns how long node 1 waits for node 3, in ms. */
+    private static long waitForThird(InspectedCluster nodes) {
+        long begin = nodes.cluster.nowMillis();
+        Refusal refusal = nodes.<GetNodeConfigResponse>ask(answer -> nodes.inspector.config(3, answer))
+                .refusal();
+        assertEquals("node 3 does not answer", refusal.message());
+        return nodes.cluster.nowMillis() - begin;
+    }
+
+    private static void dropAnswersOfThird(InspectedCluster nodes) {
+        nodes.cluster.network().drop((from, message) -> from.value() == 3 && message instanceof PeerMessage.Answer);
+    }
+
+    @Test
+    @DisplayName("waits a second for a peer, and only 200 ms from then on until the peer has answered")
+    void patience() {
+        InspectedCluster nodes = new InspectedCluster();
+        dropAnswersOfThird(nodes);
+        assertEquals(List.of(1_000L, 200L), List.of(waitForThird(nodes), waitForThird(nodes)));
+
+        nodes.cluster.network().drop((from, message) -> false);
+        assertEquals(
+                List.of(),
+                nodes.ask(nodes.inspector::status).value().getCoverage().getSilentNodeIdsList());
+
+        dropAnswersOfThird(nodes);
+        assertEquals(1_000, waitForThird(nodes));
+    }
+
+    @Test
+    @DisplayName("does not wait for a peer that is down")
+    void down() {
+        InspectedCluster nodes = new InspectedCluster();
+        nodes.cluster.node(3).kill();
+        nodes.cluster.run(3_000);
+
+        assertEquals(0, waitForThird(nodes));
+    }
+
+    @Test
+    @DisplayName("says that a report is too large, and does not call its node silent")
+    void tooLarge() {
+        InspectedCluster nodes = new InspectedCluster("v".repeat(4 << 20));
+
+        ClusterStatus status = nodes.ask(nodes.inspector::status).value();
+
+        assertEquals(List.of(), status.getCoverage().getSilentNodeIdsList());
+        assertEquals(List.of(3), status.getCoverage().getOversizedNodeIdsList());
+        assertEquals(Presence.PRESENCE_UP, status.getNodes(2).getPresence());
+        assertTrue(status.getSentence().contains("node 3 has not reported"), status.getSentence());
+        assertTrue(
+                status.getFindingsList().stream()
+                        .anyMatch(found -> found.getNodeId() == 3
+                                && found.getSentence().contains("limit between nodes is 4194304")),
+                status::toString);
+        assertFalse(status.getAnyNodeMayFail());
+        assertEquals(
+                Reason.LIMIT_REACHED,
+                nodes.<GetNodeConfigResponse>ask(answer -> nodes.inspector.config(3, answer))
+                        .refusal()
+                        .reason());
+    }
+
+    @Test
+    @DisplayName("does not ask a client to retry if the report of a group's coordinator is too large")
+    void coordinatorTooLarge() {
+        InspectedCluster nodes = new InspectedCluster("v".repeat(4 << 20));
+        TopicPartition orders = nodes.cluster.topic("orders");
+        new VirtualGroup(nodes.cluster, "first").commit(orders, 0).value();
+        String name = IntStream.range(0, 100)
+                .mapToObj(number -> "group-" + number)
+                .filter(group ->
+                        new VirtualGroup(nodes.cluster, group).location().nodeId() == 3)
+                .findFirst()
+                .orElseThrow();
+
+        Refusal refusal = nodes.<GetGroupLagResponse>ask(
+                        answer -> nodes.inspector.groups().lag(name, EVERYTHING, answer))
+                .refusal();
+
+        assertEquals(Reason.LIMIT_REACHED, refusal.reason());
+        assertTrue(refusal.message().contains("node 3"), refusal.message());
+    }
+
+    @Test
+    @DisplayName("gets all partitions of a large group, whose coordinator leaves its loop to others in between")
+    void largeGroup() {
+        InspectedCluster nodes = new InspectedCluster();
+        nodes.cluster.create("wide", 300, 1, 0).value();
+        VirtualGroup group = new VirtualGroup(nodes.cluster, "billing");
+        group.<List<Long>>ask((api, answer) ->
+                        api.commit(group.commitOf(new TopicPartition("wide", 299), 0, "a text"), answer))
+                .value();
+        List<NodeReport> reports = new ArrayList<>();
+
+        nodes.reporters
+                .get(group.location().nodeId())
+                .report(ReportRequest.newBuilder().setGroup("billing").build(), reports::add);
+
+        assertTrue(reports.isEmpty(), "the report was made in one turn of the loop");
+        nodes.cluster.await("the report", () -> !reports.isEmpty());
+        List<GroupPartition> partitions = reports.get(0).getGroup().getPartitionsList();
+        assertEquals(
+                IntStream.range(0, 300).boxed().toList(),
+                partitions.stream().map(GroupPartition::getPartition).toList());
+        assertTrue(partitions.get(299).hasCommitted());
+        assertEquals("", partitions.get(299).getText());
+    }
+}

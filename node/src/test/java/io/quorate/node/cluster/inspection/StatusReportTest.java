@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.inspection;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.internal.v1.NodeReport;
+import io.quorate.node.cluster.diagnosis.Evidence;
+import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
+import io.quorate.v1.ClusterStatus;
+import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.DiskSpace;
+import io.quorate.v1.Finding;
+import io.quorate.v1.Health;
+import io.quorate.v1.Link;
+import io.quorate.v1.LinkState;
+import io.quorate.v1.NodeState;
+import io.quorate.v1.NodeStatus;
+import io.quorate.v1.Presence;
+import io.quorate.v1.ReplicaRole;
+import io.quorate.v1.Topic;
+import io.quorate.v1.ZoneStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("The status that one node makes from the reports")
+class StatusReportTest {
+    private final SortedMap<Integer, NodeReport.Builder> reports = new TreeMap<>();
+    private final List<Integer> older = new ArrayList<>();
+
+    /** Three nodes that hear each other. Node 1 asks, and leads everything. */
+    private void cluster(int partitions) {
+        for (int id = 1; id <= 3; id++) {
+            NodeReport.Builder report = NodeReport.newBuilder();
+            DescribeClusterResponse.Builder view =
+                    report.getViewBuilder().setNodeId(id).setVersion("1");
+            view.getMetadataBuilder().setLeaderId(1).setGeneration(1).setLastIndex(1);
+            for (int peer = 1; peer <= 3; peer++) {
+                view.addNodesBuilder().setNodeId(peer).setState(NodeState.NODE_STATE_UP);
+            }
+            reports.put(id, report);
+        }
+        Topic.Builder topic = view(1).addTopicsBuilder().setName("orders");
+        for (int number = 0; number < partitions; number++) {
+            topic.addPartitionsBuilder()
+                    .setPartition(number)
+                    .setGroupId(number + 1)
+                    .setLeaderId(1)
+                    .setGeneration(1)
+                    .addAllReplicas(List.of(1, 2, 3));
+        }
+    }
+
+    private DescribeClusterResponse.Builder view(int node) {
+        return reports.get(node).getViewBuilder();
+    }
+
+    private Round round() {
+        SortedMap<Integer, NodeReport> built = new TreeMap<>();
+        reports.forEach((node, report) -> built.put(node, report.build()));
+        return new Round(1, built, List.of(), older, new TreeMap<>(), new TreeSet<>(older), true, 0);
+    }
+
+    private ClusterStatus status() {
+        Round round = round();
+        return StatusReport.of(round, new Tally.Cache().of(round), Map.of());
+    }
+
+    @Test
+    @DisplayName("stays small when 12,000 replicas have failed, and counts them all")
+    void small() {
+        cluster(12_000);
+        for (long groupId = 1; groupId <= 12_000; groupId++) {
+            view(2).addLocalGroupsBuilder()
+                    .setGroupId(groupId)
+                    .setRole(ReplicaRole.REPLICA_ROLE_FAILED)
+                    .setFailure("the disk is gone");
+        }
+
+        ClusterStatus status = status();
+
+        assertTrue(status.getSerializedSize() < 5_000, "bytes: " + status.getSerializedSize());
+        assertEquals(12_000, status.getPartitions().getUnderReplicated());
+        assertTrue(status.getSentence().contains("further replicas that have failed or are damaged: 11990"));
+        assertEquals(
+                List.of(12_000, 0, 12_000),
+                status.getNodesList().stream().map(NodeStatus::getNeededBy).toList());
+    }
+
+    private void zones(String... zones) {
+        for (int node : reports.keySet()) {
+            for (int peer = 0; peer < zones.length; peer++) {
+                view(node).getNodesBuilder(peer).setZone(zones[peer]);
+            }
+        }
+    }
+
+    private static List<String> remedies(ClusterStatus status) {
+        return status.getFindingsList().stream()
+                .filter(finding -> finding.getCause().contains("zone"))
+                .map(finding -> finding.getCause() + ": " + finding.getRemedy())
+                .toList();
+    }
+
+    @Test
+    @DisplayName("says that any one zone may fail, and nothing about zones if no node has one")
+    void anyZone() {
+        cluster(2);
+        assertEquals("", status().getZoneSentence());
+        assertFalse(status().getAnyZoneMayFail());
+
+        zones("a", "b", "c");
+
+        assertEquals("any one zone may fail", status().getZoneSentence());
+        assertTrue(status().getAnyZoneMayFail());
+        assertEquals("b", status().getNodes(1).getZone());
+    }
+
+    @Test
+    @DisplayName("names what the loss of a zone would stop, the registry included, and stays healthy")
+    void neededZone() {
+        cluster(6);
+        zones("a", "a", "b");
+
+        ClusterStatus status = status();
+
+        assertEquals(
+                "the loss of zone a would stop the registry, orders/0, orders/1, orders/2, orders/3 and 2 more",
+                status.getZoneSentence());
+        assertEquals(
+                List.of("zone-needed: add or move nodes until each zone has fewer than half of them"),
+                remedies(status));
+        assertEquals(
+                List.of(7, 0),
+                status.getZonesList().stream().map(ZoneStatus::getNeededBy).toList());
+        assertFalse(status.getAnyZoneMayFail());
+        assertTrue(status.getSentence().startsWith("healthy"), status.getSentence());
+    }
+
+    @Test
+    @DisplayName("suggests a rebalance for a partition that the zones could spread")
+    void crowdedPartition() {
+        cluster(2);
+        for (int node : reports.keySet()) {
+            view(node).addNodesBuilder().setNodeId(4).setState(NodeState.NODE_STATE_UP);
+            view(node).addNodesBuilder().setNodeId(5).setState(NodeState.NODE_STATE_UP);
+        }
+        zones("a", "b", "c", "a", "b");
+        view(1).getTopicsBuilder(0).getPartitionsBuilder(1).setReplicas(2, 4);
+
+        assertEquals("the loss of zone a would stop orders/1", status().getZoneSentence());
+        assertEquals(
+                List.of("zone-needed: `quorate rebalance` spreads the replicas over the zones"), remedies(status()));
+    }
+
+    @Test
+    @DisplayName("needs the other zones as soon as a replica of the registry has failed")
+    void failedReplica() {
+        cluster(1);
+        zones("a", "b", "c");
+        Tally.Cache tallies = new Tally.Cache();
+        tallies.of(round());
+
+        view(3).getMetadataBuilder().setRole(ReplicaRole.REPLICA_ROLE_QUARANTINED);
+
+        ClusterStatus status = StatusReport.of(round(), tallies.of(round()), Map.of());
+        assertEquals(
+                "the loss of zone a would stop the registry; the loss of zone b would stop the registry",
+                status.getZoneSentence());
+        assertEquals(
+                "zone-needed: bring back the missing replicas", remedies(status).get(0));
+    }
+
+    @Test
+    @DisplayName("promises nothing about zones while a node has none or has not reported, or replicas move")
+    void uncertainZones() {
+        cluster(1);
+        zones("a", "b", "");
+        assertEquals("no zone is known of node 3", status().getZoneSentence());
+        assertFalse(status().getAnyZoneMayFail());
+
+        zones("a", "b", "c");
+        reports.remove(3);
+        assertEquals(
+                "it is not certain that any one zone may fail: there is no report of node 3",
+                status().getZoneSentence());
+
+        view(1).getTopicsBuilder(0).getPartitionsBuilder(0).addJoining(2);
+        assertEquals("it is not certain that any one zone may fail: replicas are moving", status().getZoneSentence());
+        assertFalse(status().getAnyZoneMayFail());
+    }
+
+    @Test
+    @DisplayName("promises nothing about zones as soon as a disk is full or stalled")
+    void troubledDisk() {
+        cluster(1);
+        zones("a", "b", "c");
+        Tally.Cache tallies = new Tally.Cache();
+        view(2).getDiskBuilder().setSpace(DiskSpace.DISK_SPACE_LOW);
+        assertTrue(StatusReport.of(round(), tallies.of(round()), Map.of()).getAnyZoneMayFail());
+
+        view(2).getDiskBuilder().setSpace(DiskSpace.DISK_SPACE_FULL);
+        view(3).getDiskBuilder().setStalled(true);
+
+        ClusterStatus status = StatusReport.of(round(), tallies.of(round()), Map.of());
+        assertFalse(status.getAnyZoneMayFail());
+        assertEquals(
+                "it is not certain that any one zone may fail: the disk is full or stalled on nodes 2, 3",
+                status.getZoneSentence());
+    }
+
+    @Test
+    @DisplayName("says which node hears the other if a link is one-sided")
+    void oneSided() {
+        cluster(1);
+        view(2).getNodesBuilder(2).setState(NodeState.NODE_STATE_DOWN);
+
+        assertEquals(
+                Link.newBuilder()
+                        .setNodeId(3)
+                        .setPeerId(2)
+                        .setState(LinkState.LINK_STATE_ONE_SIDED)
+                        .build(),
+                status().getLinks(2));
+    }
+
+    @Test
+    @DisplayName("counts a node of an older release as up, and a node that only fails to answer as silent")
+    void olderRelease() {
+        cluster(1);
+        reports.remove(3);
+        assertEquals(Presence.PRESENCE_SILENT, status().getNodes(2).getPresence());
+        assertEquals(Health.HEALTH_DEGRADED, status().getHealth());
+
+        older.add(3);
+
+        assertEquals(Presence.PRESENCE_OLDER_RELEASE, status().getNodes(2).getPresence());
+        assertEquals(Health.HEALTH_HEALTHY, status().getHealth());
+        assertEquals(
+                List.of("node-not-asked"),
+                status().getFindingsList().stream().map(Finding::getCause).toList());
+    }
+
+    @Test
+    @DisplayName("says in its sentence that a node of an older release has not reported its disk and replicas")
+    void saysWhatIsUnknown() {
+        cluster(1);
+        reports.remove(3);
+        older.add(3);
+        assertEquals(
+                "healthy: no problem is known, but node 3 has not reported its disk and replicas",
+                status().getSentence());
+
+        view(2).getDiskBuilder().setStalled(true).setPendingMs(900);
+        assertEquals(
+                "degraded: the disk of node 2 has not answered for 900 ms; no outage is known, but node 3 has not"
+                        + " reported its disk and replicas",
+                status().getSentence());
+    }
+
+    @Test
+    @DisplayName("does not claim that all replicas of a partition are there while one node has not reported")
+    void explainsWhatIsUnknown() {
+        cluster(1);
+        reports.remove(3);
+        older.add(3);
+        List.of(1, 2).forEach(node -> view(node)
+                .addLocalGroupsBuilder()
+                .setGroupId(1)
+                .setLeaderId(1)
+                .setGeneration(1)
+                .setLastIndex(1)
+                .setRole(node == 1 ? ReplicaRole.REPLICA_ROLE_LEADER : ReplicaRole.REPLICA_ROLE_FOLLOWER));
+        Evidence evidence = new Evidence(round().views(), Map.of(), round().unasked());
+
+        assertEquals(
+                "orders/0 is led by node 1 in generation 1: no problem is known, but node 3 has not reported its disk"
+                        + " and replicas",
+                TopicDiagnosis.of(evidence, "orders", OptionalInt.of(0)).get(0).sentence());
+    }
+
+    @Test
+    @DisplayName("does not say that any node may fail while a node that counts as up has not reported its replicas")
+    void marginNeedsReports() {
+        cluster(1);
+        assertTrue(status().getAnyNodeMayFail());
+
+        reports.remove(3);
+        assertFalse(status().getAnyNodeMayFail());
+
+        older.add(3);
+        assertFalse(status().getAnyNodeMayFail());
+    }
+
+    @Test
+    @DisplayName("merges the partitions again only after a node, a leader or a replica has changed")
+    void cached() {
+        cluster(2);
+        Tally.Cache cache = new Tally.Cache();
+        List<Runnable> changes = List.of(
+                () -> view(1).getTopicsBuilder(0).getPartitionsBuilder(1).setLeaderId(2),
+                () -> view(2).addLocalGroupsBuilder().setGroupId(1).setRole(ReplicaRole.REPLICA_ROLE_QUARANTINED),
+                () -> List.of(1, 2)
+                        .forEach(node -> view(node).getNodesBuilder(2).setState(NodeState.NODE_STATE_DOWN)));
+
+        for (Runnable change : changes) {
+            Tally before = cache.of(round());
+            view(2).getDiskBuilder().setFreeBytes(view(2).getDisk().getFreeBytes() + 1);
+            assertEquals(before, cache.of(round()));
+            change.run();
+            assertNotEquals(before, cache.of(round()));
+        }
+    }
+
+    @Test
+    @DisplayName("has no words of a node in a diagnosis for a user who may not describe the cluster")
+    void hidden() {
+        cluster(1);
+        view(1).getNodesBuilder(1).setTrouble("node 2 has the only copy of secret/0");
+        view(1).addLocalGroupsBuilder().setFailure("cannot write beside secret/0");
+
+        assertFalse(Explanations.withoutTexts(view(1).build()).toString().contains("secret"));
+    }
+}

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server.metrics;
+
+import static java.util.stream.Collectors.toMap;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.quorate.node.api.ClusterView.GroupView;
+import io.quorate.node.api.ClusterView.ReplicaRole;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("The metrics by topic")
+class TopicMetricsTest {
+    private static final int TOPICS = 12_000;
+
+    private final TopicMetrics metrics = new TopicMetrics();
+
+    @Test
+    @DisplayName("have a limited number of series with 12,000 topics, and still add up")
+    void boundedLabels() {
+        IntStream.range(0, TOPICS).forEach(group -> metrics.onAppended(group, 2, 100));
+
+        Map<String, Double> records = recordsOfTopicsFrom(0);
+
+        for (MetricSnapshot metric : metrics.scrape()) {
+            assertEquals(TopicMetrics.MAX_TOPICS + 1, metric.getDataPoints().size());
+        }
+        assertEquals(2, records.get(name(0)));
+        assertEquals(2 * (TOPICS - TopicMetrics.MAX_TOPICS), records.get(TopicMetrics.OTHER));
+    }
+
+    @Test
+    @DisplayName("forget a deleted topic, and do not fall when another topic gets its own label for that")
+    void deletion() {
+        int firstOfOthers = TopicMetrics.MAX_TOPICS;
+        metrics.onAppended(firstOfOthers, 5, 100);
+        recordsOfTopicsFrom(0);
+
+        metrics.onAppended(firstOfOthers, 3, 100);
+        Map<String, Double> records = recordsOfTopicsFrom(1);
+
+        assertEquals(null, records.get(name(0)));
+        assertEquals(3, records.get(name(firstOfOthers)));
+        assertEquals(5, records.get(TopicMetrics.OTHER));
+    }
+
+    /** Scrapes a node that leads the only partition of each topic. */
+    private Map<String, Double> recordsOfTopicsFrom(int first) {
+        List<GroupView> replicas = IntStream.range(first, TOPICS)
+                .mapToObj(id -> new GroupView(id, name(id), 0, ReplicaRole.LEADER, 1, 1, 0, 0, 0, List.of(1), ""))
+                .toList();
+        metrics.update(replicas.stream().map(GroupView::topic).toList(), replicas, group -> OptionalLong.of(1));
+        return ((CounterSnapshot) metrics.scrape().get(0))
+                .getDataPoints().stream()
+                        .collect(toMap(point -> point.getLabels().get("topic"), point -> point.getValue()));
+    }
+
+    private static String name(int topic) {
+        return "t" + (100_000 + topic);
+    }
+}
