@@ -3,6 +3,7 @@ package io.quorate.cli;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.cli.append.AppendVerb;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.Durations;
@@ -15,25 +16,28 @@ import io.quorate.cli.cluster.HealthVerb;
 import io.quorate.cli.completion.CompletionVerb;
 import io.quorate.cli.completion.NamesVerb;
 import io.quorate.cli.context.ContextVerb;
-import io.quorate.cli.data.AppendVerb;
 import io.quorate.cli.data.PartitionTarget;
-import io.quorate.cli.data.ReadVerb;
-import io.quorate.cli.data.TailVerb;
+import io.quorate.cli.deadletter.DeadLettersVerb;
 import io.quorate.cli.dev.DevVerb;
 import io.quorate.cli.events.EventsVerb;
 import io.quorate.cli.explain.ExplainVerb;
 import io.quorate.cli.group.GroupVerb;
 import io.quorate.cli.log.LogVerb;
+import io.quorate.cli.nodes.ClusterResizeVerb;
+import io.quorate.cli.nodes.ClusterRestartVerb;
 import io.quorate.cli.nodes.NodeVerb;
 import io.quorate.cli.nodes.RebalanceVerb;
 import io.quorate.cli.output.Terminal;
 import io.quorate.cli.output.Terminal.ReaderGoneException;
+import io.quorate.cli.read.ReadVerb;
+import io.quorate.cli.read.TailVerb;
 import io.quorate.cli.security.AclVerb;
 import io.quorate.cli.security.QuotaVerb;
 import io.quorate.cli.security.SecurityVerb;
 import io.quorate.cli.security.TokenVerb;
 import io.quorate.cli.security.UserVerb;
 import io.quorate.cli.server.ServerVerb;
+import io.quorate.cli.support.SupportVerb;
 import io.quorate.cli.topic.TopicVerb;
 import io.quorate.client.QuorateException;
 import java.io.PrintWriter;
@@ -62,6 +66,11 @@ final class CommandTree {
 
     /** These tell of the other verbs, or prepare for them. */
     private static final Set<String> NEED_ALL = Set.of("completion", "training");
+
+    /** The verbs of other logs. They are no aliases, because options such as -k mean something else there. */
+    private static final Map<String, String> CALLED_HERE = Map.of(
+            "produce", "quorate append TOPIC writes records; --key and --key-field give them keys",
+            "consume", "quorate read TOPIC prints records, quorate tail TOPIC new ones; --group reads as a member");
 
     private final Terminal terminal;
     private final CommandLine root;
@@ -110,7 +119,10 @@ final class CommandTree {
         verbs.put("bench", BenchVerb::create);
         verbs.put("topic", TopicVerb::create);
         verbs.put("group", GroupVerb::create);
-        verbs.put("cluster", ClusterVerb::create);
+        verbs.put("dead-letters", DeadLettersVerb::create);
+        verbs.put("cluster", context -> ClusterVerb.create(context)
+                .addSubcommand(new ClusterRestartVerb(context))
+                .addSubcommand(new ClusterResizeVerb(context)));
         verbs.put("node", NodeVerb::create);
         verbs.put("rebalance", RebalanceVerb::new);
         verbs.put("cert", CertVerb::create);
@@ -123,6 +135,7 @@ final class CommandTree {
         verbs.put("log", LogVerb::create);
         verbs.put("explain", ExplainVerb::new);
         verbs.put("events", EventsVerb::new);
+        verbs.put("support", SupportVerb::create);
         verbs.put("health", HealthVerb::new);
         verbs.put("version", VersionVerb::new);
         verbs.put("completion", CompletionVerb::new);
@@ -159,6 +172,12 @@ final class CommandTree {
                             + String.join(" ", arguments),
                     "set LC_ALL=C.UTF-8, or another UTF-8 locale that is installed",
                     ExitCode.USAGE);
+        }
+        for (String word : arguments.subList(0, Math.min(arguments.size(), arguments.indexOf("topic") == 0 ? 2 : 1))) {
+            String advice = CALLED_HERE.get(word);
+            if (advice != null) {
+                return print("USAGE", "there is no verb " + word, advice, ExitCode.USAGE);
+            }
         }
         try {
             int exitCode =

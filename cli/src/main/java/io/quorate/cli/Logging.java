@@ -1,9 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli;
 
+import io.quorate.cli.server.LogConfigurator;
+import io.quorate.cli.server.LogFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.logging.Handler;
 import java.util.logging.Level;
+import java.util.logging.LogRecord;
 import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides what is logged, before the first logger exists. A server logs through logback.
@@ -16,7 +25,7 @@ final class Logging {
 
     private Logging() {}
 
-    static void prepare(List<String> arguments) {
+    static void prepare(List<String> arguments, Map<String, String> environment) {
         boolean verbose = arguments.contains("-v") || arguments.contains("--verbose");
         boolean server = !arguments.isEmpty() && arguments.get(0).equals("server");
         boolean training = !arguments.isEmpty() && arguments.get(0).equals("training");
@@ -29,5 +38,30 @@ final class Logging {
         // gRPC logs through java.util.logging. Its warnings about lost peers are not useful: the verb or node reports
         // them itself.
         Logger.getLogger("").setLevel(verbose ? Level.INFO : server ? Level.SEVERE : Level.OFF);
+        if (server && LogFormat.of(environment).equals(Optional.of(LogFormat.JSON))) {
+            System.setProperty(LogConfigurator.FORMAT, LogFormat.JSON.name());
+            Logger root = Logger.getLogger("");
+            Stream.of(root.getHandlers()).forEach(root::removeHandler);
+            root.addHandler(new ToLogback());
+        }
+    }
+
+    /** Passes gRPC's messages to logback, so that they become JSON too. */
+    private static final class ToLogback extends Handler {
+        private final SimpleFormatter formatter = new SimpleFormatter();
+
+        @Override
+        public void publish(LogRecord record) {
+            org.slf4j.Logger log = LoggerFactory.getLogger(String.valueOf(record.getLoggerName()));
+            (record.getLevel().equals(Level.SEVERE) ? log.atError() : log.atWarn())
+                    .setCause(record.getThrown())
+                    .log(formatter.formatMessage(record));
+        }
+
+        @Override
+        public void flush() {}
+
+        @Override
+        public void close() {}
     }
 }

@@ -13,7 +13,7 @@ public final class Main {
         CliContext context = CliContext.ofProcess();
         // Log lines and stack traces quote users' text too.
         System.setErr(context.terminal().err());
-        Logging.prepare(List.of(arguments));
+        Logging.prepare(List.of(arguments), context.environment());
         System.exit(run(context, arguments));
     }
 

@@ -62,6 +62,8 @@ final class TrainingVerb extends Verb {
                     throw CliException.failed("NOT_READY", "the nodes are not ready after " + PATIENCE, "");
                 }
             }
+            // A connection makes the node load Kafka's messages.
+            LoopbackPorts.isListening(servers.get(0).kafkaPort().orElseThrow());
             String bootstrap =
                     servers.stream().map(QuorateServer::clientAddress).collect(Collectors.joining(","));
             exerciseVerbs(bootstrap, directory);
@@ -87,7 +89,7 @@ final class TrainingVerb extends Verb {
                     file,
                     List.of(
                             "cluster.id: training",
-                            "cluster.nodes: \"" + String.join(",", peers) + "\"",
+                            "cluster.nodes:\n  - " + String.join("\n  - ", peers),
                             "node.id: " + node,
                             "client.listen: " + LoopbackPorts.HOST + ":" + ports.get(node - 1),
                             "http.listen: " + LoopbackPorts.HOST + ":" + ports.get(2 * NODES + node - 1),

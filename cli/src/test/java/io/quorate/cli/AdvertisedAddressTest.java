@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,6 +11,7 @@ import io.quorate.cli.base.LoopbackPorts;
 import io.quorate.node.config.NodeConfigLoader;
 import io.quorate.node.server.QuorateServer;
 import io.quorate.node.server.ServerOptions;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -46,8 +48,9 @@ class AdvertisedAddressTest {
     }
 
     @Test
-    @DisplayName("the verbs that ask every node name the address, the error and client.advertise")
-    void named() throws InterruptedException {
+    @DisplayName(
+            "the verbs that ask every node name the address, the error and client.advertise, and work with --forward")
+    void named() throws Exception {
         try (QuorateServer first = start(1);
                 QuorateServer second = start(2)) {
             assertTrue(first.awaitReady(Duration.ofMinutes(1)) && second.awaitReady(Duration.ofMinutes(1)));
@@ -63,6 +66,22 @@ class AdvertisedAddressTest {
                 Ran ran = cli.run(verb.split(" ", -1));
 
                 assertTrue(ran.err().contains("client.advertise, " + address(5) + ": "), verb + ": " + ran);
+                assertTrue(ran.err().contains("--forward"), verb + ": " + ran);
+            }
+
+            // Each node leads one partition.
+            Ran created = cli.run("topic", "create", "t", "--partitions", "2", "--replicas", "1", "--forward");
+            assertEquals(0, created.exitCode(), created.toString());
+            Path lines = Files.writeString(directory.resolve("lines"), "far\n");
+            for (String partition : List.of("t/0", "t/1")) {
+                Ran appended = cli.run("append", partition, lines.toString(), "--forward");
+                assertEquals(0, appended.exitCode(), appended.toString());
+                assertEquals("far\n", cli.run("read", partition, "--forward").out());
+            }
+            for (String verb : List.of("cluster status", "node list", "security status", "events", "explain t")) {
+                Ran ran = cli.run((verb + " --forward").split(" ", -1));
+
+                assertFalse(ran.toString().matches("(?s).*(cannot be reached|silent|not answer).*"), verb + ": " + ran);
             }
         }
     }

@@ -52,6 +52,7 @@ class ControlCharactersTest {
                 "read t",
                 "read t -k :",
                 "read t -o json",
+                "read t -o wide",
                 "read %",
                 "read t --from %",
                 "read t --verbose --from %",

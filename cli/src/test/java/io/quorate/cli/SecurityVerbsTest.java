@@ -146,11 +146,8 @@ class SecurityVerbsTest {
     }
 
     private static String remedyIn(String explanation) {
-        return explanation
-                .substring(explanation.lastIndexOf("quorate acl") + "quorate ".length())
-                .lines()
-                .findFirst()
-                .orElseThrow();
+        int start = explanation.lastIndexOf("`quorate acl") + "`quorate ".length();
+        return explanation.substring(start, explanation.indexOf('`', start));
     }
 
     @Test

@@ -145,8 +145,9 @@ class VerbsOnOneNodeTest {
         assertEquals("k=v\n", cli().run("read", "t2@5", "-k", "=").out());
         assertTrue(cli().run("read", "t2@5", "-o", "json")
                 .out()
-                .matches("\\{\"topic\":\"t2\",\"partition\":0,\"offset\":5,\"generation\":\\d+,\"timestampMs\":\\d+,"
-                        + "\"key\":\"k\",\"value\":\"v\"}\n"));
+                .matches(
+                        "\\{\"topic\":\"t2\",\"partition\":0,\"offset\":5,\"generation\":\\d+,\"timestampMs\":\\d+,\"appendTimeMs\":\\d+,"
+                                + "\"key\":\"k\",\"value\":\"v\"}\n"));
     }
 
     @Test

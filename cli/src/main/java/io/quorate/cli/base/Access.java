@@ -17,13 +17,15 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The TLS settings and the login of a command. They come from options, variables, a context or a dev cluster. */
+/** The way to the nodes, the TLS settings and the login. They come from options, variables, a context or a dev cluster. */
 public final class Access {
     /** A setting. {@code CA_FILE} is the option {@code --ca-file}, and the variable {@code QUORATE_CA_FILE}. */
     public enum Key {
+        FORWARD,
         USE_TLS,
         CA_FILE,
         SERVER_NAME,
+        KEY_PASSWORD_FILE,
         CERT_FILE,
         KEY_FILE,
         USER,
@@ -168,7 +170,8 @@ public final class Access {
         Map<String, String> variables = new HashMap<>();
         values.forEach((key, value) -> variables.put(key.variable(), value));
         try {
-            ClientConfig config = ClientConfig.of(addresses).withSecurityFrom(variables);
+            ClientConfig config =
+                    ClientConfig.of(addresses).withForwarding(forwards()).withSecurityFrom(variables);
             if (config.tls().isPresent()) {
                 // Reads the certificates now, so that no verb has to expect their errors. It opens no connection.
                 new DirectChannels(config).close();
@@ -179,6 +182,17 @@ public final class Access {
                     withOptions(String.valueOf(e.getMessage())),
                     "these settings come from options, QUORATE_ variables and the context; quorate context list shows that");
         }
+    }
+
+    private boolean forwards() {
+        String value = get(Key.FORWARD).orElse("false");
+        return switch (value.strip().toLowerCase(Locale.ROOT)) {
+            case "true", "yes", "on", "1" -> true;
+            case "false", "no", "off", "0" -> false;
+            default ->
+                throw new IllegalArgumentException(
+                        Key.FORWARD.variable() + " is \"" + value + "\"; write true or false");
+        };
     }
 
     private static String withOptions(String message) {

@@ -10,6 +10,11 @@ public final class AccessOptions {
     /** The help shows these options below those of the verb itself. */
     public static final String HEADING = "%nTLS and login:%n";
 
+    @Option(
+            names = "--forward",
+            description = "Connect only to the bootstrap address, such as a load balancer, and let the node forward.")
+    private boolean forward;
+
     @Option(names = "--tls", description = "Use TLS, and trust the public authorities.")
     private boolean tls;
 
@@ -44,8 +49,15 @@ public final class AccessOptions {
     @Option(names = "--key-file", paramLabel = "FILE", description = "The private key of --cert-file.")
     private @Nullable String keyFile;
 
+    @Option(
+            names = "--key-password-file",
+            paramLabel = "FILE",
+            description = "A file with the password of an encrypted --key-file, and of files that are PKCS#12.")
+    private @Nullable String keyPasswordFile;
+
     public Access access(CliContext context) {
         return Access.NONE
+                .with(Key.FORWARD, forward ? true : null)
                 .with(Key.USE_TLS, tls ? true : null)
                 .withGiven(Key.CA_FILE, caFile)
                 .withGiven(Key.SERVER_NAME, serverName)
@@ -54,6 +66,7 @@ public final class AccessOptions {
                 .withGiven(Key.TOKEN_FILE, tokenFile)
                 .withGiven(Key.CERT_FILE, certFile)
                 .withGiven(Key.KEY_FILE, keyFile)
+                .withGiven(Key.KEY_PASSWORD_FILE, keyPasswordFile)
                 .inDirectory(context.workingDirectory());
     }
 }

@@ -100,8 +100,9 @@ public final class CliException extends RuntimeException {
             return hintFor(reason);
         }
         if (e.metadata().containsKey("unreachable_addresses")) {
-            return "make " + e.metadata().get("unreachable_addresses") + " reachable from here, or change"
-                    + " client.advertise on those nodes";
+            return "add --forward to use only the bootstrap address; or make "
+                    + e.metadata().get("unreachable_addresses")
+                    + " reachable from here, or change client.advertise on those nodes";
         }
         if (e.metadata().containsKey("full_disks")) {
             return hintFor("DISK_FULL");
@@ -115,6 +116,7 @@ public final class CliException extends RuntimeException {
 
     private static String hintFor(String reason) {
         return switch (reason) {
+            case "INVALID_SESSION" -> "delete the file of --session to start a new session";
             case "TOPIC_RECREATED" ->
                 "run the command again for the topic that has the name now; its offsets begin anew";
             case "UNKNOWN_TOPIC" -> "quorate topic list shows the topics, quorate topic create NAME makes one";

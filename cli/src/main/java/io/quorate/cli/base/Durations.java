@@ -30,15 +30,8 @@ public final class Durations implements ITypeConverter<Duration> {
         return String.format(Locale.ROOT, "%.1f s", millis / 1_000);
     }
 
-    /** Formats an age, for example "340 ms", "12 s", "5 min" or "3 h". */
+    /** See {@link TimeSpan#age}. */
     public static String age(long millis) {
-        if (millis < 1_000) {
-            return millis + " ms";
-        }
-        long seconds = millis / 1_000;
-        if (seconds < 120) {
-            return seconds + " s";
-        }
-        return seconds < 7_200 ? seconds / 60 + " min" : seconds / 3_600 + " h";
+        return TimeSpan.age(millis);
     }
 }

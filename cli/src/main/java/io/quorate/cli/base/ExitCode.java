@@ -41,6 +41,7 @@ public final class ExitCode {
                     "CHANGE_REFUSED",
                     "OFFSET_CONFLICT",
                     "FEATURE_NOT_ENABLED",
+                    "INVALID_SESSION",
                     "UNKNOWN_MEMBER",
                     "MEMBER_FENCED",
                     "NOT_OWNER",

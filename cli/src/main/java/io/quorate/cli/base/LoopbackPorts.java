@@ -6,8 +6,12 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.StandardSocketOptions;
+import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** Ports of the loopback interface. */
 public final class LoopbackPorts {
@@ -15,11 +19,14 @@ public final class LoopbackPorts {
 
     private static final int CONNECT_MILLIS = 200;
 
+    /** Keeps the sockets that reserve ports until this process ends. */
+    private static final Queue<SocketChannel> RESERVED = new ConcurrentLinkedQueue<>();
+
     private LoopbackPorts() {}
 
     /**
      * Checks that ports are free, and finds free ones. Binds all ports at once, so that they differ, and then releases
-     * them. Another process may take one before it is used.
+     * them. Another process may take one before it is used, unless this method has chosen it on Linux.
      *
      * @param ports 0: any free port
      * @return the ports, with a free port in place of each 0
@@ -68,6 +75,27 @@ public final class LoopbackPorts {
     }
 
     private static int bind(List<ServerSocket> sockets, int port) throws IOException {
+        return port == 0 ? reserve(sockets) : listen(sockets, port);
+    }
+
+    /**
+     * Chooses a port, and stays bound to it without listening. Linux then gives it to no outgoing connection and to nobody
+     * who asks for any free port, but lets a server with SO_REUSEADDR listen there.
+     */
+    private static int reserve(List<ServerSocket> sockets) throws IOException {
+        SocketChannel holder = SocketChannel.open();
+        RESERVED.add(holder);
+        holder.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(address(0));
+        try {
+            return listen(sockets, holder.socket().getLocalPort());
+        } catch (CliException notShared) {
+            // Other systems would keep the node out too.
+            holder.close();
+            return listen(sockets, 0);
+        }
+    }
+
+    private static int listen(List<ServerSocket> sockets, int port) throws IOException {
         ServerSocket socket = new ServerSocket();
         sockets.add(socket);
         socket.setReuseAddress(true);

@@ -7,6 +7,8 @@ import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.Pause;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.grpc.DirectChannels;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.ClusterServiceGrpc.ClusterServiceStub;
 import io.quorate.v1.ConsumerGroup;
@@ -61,7 +63,7 @@ public final class ClusterProbe implements AutoCloseable {
 
     private final Consumer<String> warnings;
 
-    /** @param config only its TLS and credentials are used */
+    /** @param config only its way to the nodes, its TLS and its credentials are used */
     public ClusterProbe(ClientConfig config) {
         this(config, warning -> {});
     }
@@ -229,24 +231,39 @@ public final class ClusterProbe implements AutoCloseable {
         List<String> others = new ArrayList<>();
         List<Node> nodes = answers.values().iterator().next().getNodesList();
         for (Node node : nodes) {
-            String address = node.getClientAddress();
-            if (!answers.containsKey(node.getNodeId()) && !address.isEmpty() && !bootstrap.contains(address)) {
+            String address = addressOf(node);
+            if (!answers.containsKey(node.getNodeId())
+                    && !node.getClientAddress().isEmpty()
+                    && !bootstrap.contains(address)) {
                 others.add(address);
             }
         }
         answers.putAll(ask(others, patience));
         for (Node node : nodes) {
-            String address = node.getClientAddress();
+            String address = addressOf(node);
             if (node.getState() == NodeState.NODE_STATE_UP
                     && others.contains(address)
                     && !answers.containsKey(node.getNodeId())
                     && !refusals.containsKey(address)) {
+                String failure = failures.getOrDefault(address, address + ": no answer");
                 warnings.accept("warning: its peers hear node " + node.getNodeId()
-                        + ", but it cannot be reached from here at its client.advertise, "
-                        + failures.getOrDefault(address, address + ": no answer"));
+                        + ", but it cannot be reached from here "
+                        + (address.equals(node.getClientAddress())
+                                ? "at its client.advertise, " + failure + "; --forward uses only the bootstrap address"
+                                : "as " + failure));
             }
         }
         return answers;
+    }
+
+    /** The address under which the other methods reach this node. With {@code --forward} it is not the advertised one. */
+    public String addressOf(Node node) {
+        return channels.addressOf(node.getNodeId(), node.getClientAddress());
+    }
+
+    /** The same for a node of a snapshot. */
+    public String addressOf(NodeView node) {
+        return channels.addressOf(node.id(), node.clientAddress());
     }
 
     @Override

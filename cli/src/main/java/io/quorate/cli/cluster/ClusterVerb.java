@@ -7,7 +7,10 @@ import io.quorate.cli.base.Verb;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-@Command(name = "cluster", header = "Show the state of the cluster.", synopsisSubcommandLabel = "VERB")
+@Command(
+        name = "cluster",
+        header = "Show the state of the cluster, restart it or resize it.",
+        synopsisSubcommandLabel = "VERB")
 public final class ClusterVerb extends Verb {
     private ClusterVerb(CliContext context) {
         super(context);

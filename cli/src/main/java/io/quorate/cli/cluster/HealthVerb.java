@@ -21,6 +21,7 @@ import io.quorate.node.config.HostPort;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.ReplicaRole;
+import io.quorate.wire.HealthNames;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -64,6 +65,11 @@ public final class HealthVerb extends Verb {
             description = "Use the TLS settings of this context, and by default its first node.")
     private @Nullable String contextName;
 
+    @Option(
+            names = "--caught-up",
+            description = "Also require that each replica of the node has caught up with its leader since the start.")
+    private boolean caughtUp;
+
     @ArgGroup(validate = false, heading = AccessOptions.HEADING)
     private AccessOptions access = new AccessOptions();
 
@@ -78,11 +84,15 @@ public final class HealthVerb extends Verb {
         String node = cluster.addresses().get(0);
         Access settings = access.access(context).over(cluster.access()).over(own ? ownTls() : Access.NONE);
         ClientConfig config = settings.withoutLogin().configFor(List.of(node));
-        if (ask(node, config) != ServingStatus.SERVING) {
+        if (ask(node, config, LogServiceGrpc.SERVICE_NAME) != ServingStatus.SERVING) {
             terminal().println(node + " is up but not ready: " + whyNotReady(node, config));
             return ExitCode.UNHEALTHY;
         }
-        terminal().println(node + " is ready");
+        if (caughtUp && ask(node, config, HealthNames.CAUGHT_UP) != ServingStatus.SERVING) {
+            terminal().println(node + " is ready, but has not caught up since its start");
+            return ExitCode.UNHEALTHY;
+        }
+        terminal().println(node + (caughtUp ? " is ready and has caught up" : " is ready"));
         return ExitCode.OK;
     }
 
@@ -117,23 +127,34 @@ public final class HealthVerb extends Verb {
         if (!mode.strip().equalsIgnoreCase("require")) {
             return Access.NONE;
         }
+        // A node need not have the authority of the certificate that it shows to clients, so that is trusted itself.
+        boolean separate = context.variable("QUORATE_TLS_CLIENT_CERT_FILE").isPresent();
+        String trusted = separate ? "QUORATE_TLS_CLIENT_CERT_FILE" : "QUORATE_TLS_CA_FILE";
+        String password = separate ? "QUORATE_TLS_CLIENT_KEY_PASSWORD_FILE" : "QUORATE_TLS_KEY_PASSWORD_FILE";
         return Access.NONE
-                .with(Access.Key.CA_FILE, context.environment().get("QUORATE_TLS_CA_FILE"))
+                .with(Access.Key.CA_FILE, context.environment().get(trusted))
+                .with(Access.Key.KEY_PASSWORD_FILE, context.environment().get(password))
                 .with(Access.Key.SERVER_NAME, context.environment().get("QUORATE_CLIENT_ADVERTISE"));
     }
 
-    private ServingStatus ask(String node, ClientConfig config) {
+    private ServingStatus ask(String node, ClientConfig config, String service) {
         try (DirectChannels channels = new DirectChannels(config)) {
             return HealthGrpc.newBlockingStub(channels.to(node))
                     .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
-                    .check(HealthCheckRequest.newBuilder()
-                            .setService(LogServiceGrpc.SERVICE_NAME)
-                            .build())
+                    .check(HealthCheckRequest.newBuilder().setService(service).build())
                     .getStatus();
         } catch (StatusRuntimeException e) {
             CliException error = CliException.of(DirectChannels.exception(node, e));
             if (error.isAboutCaller()) {
                 throw error;
+            }
+            if (e.getStatus().getCode() == Status.Code.NOT_FOUND && service.equals(HealthNames.CAUGHT_UP)) {
+                throw new CliException(
+                        ExitCode.PRECONDITION,
+                        "FEATURE_NOT_ENABLED",
+                        node + " runs a release that cannot tell whether it has caught up",
+                        "leave out --caught-up, or upgrade the node",
+                        e);
             }
             throw new CliException(
                     ExitCode.UNAVAILABLE,

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.cluster;
 
-import io.quorate.cli.cluster.ClusterSnapshot.NodeView;
 import io.quorate.cli.output.Json;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
 import java.util.Locale;
 import java.util.Map;
 
@@ -31,6 +32,9 @@ public final class NodeText {
                 "commit", node.version().isEmpty() ? null : node.commit());
         if (!node.kafkaAddress().isEmpty()) {
             object.put("kafkaAddress", node.kafkaAddress());
+        }
+        if (!node.zone().isEmpty()) {
+            object.put("zone", node.zone());
         }
         return object;
     }

@@ -3,12 +3,11 @@ package io.quorate.cli.cluster;
 
 import io.quorate.cli.output.Terminal;
 import io.quorate.cli.output.TextBytes;
+import io.quorate.node.cluster.diagnosis.ClusterDiagnosis;
 import io.quorate.v1.DescribeClusterResponse;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * The nodes' warnings about their protection and their environment: ports that are open to strangers, certificates near
@@ -19,21 +18,7 @@ public final class SecurityWarnings {
 
     /** Returns each warning once, with the nodes that give it, and then the refusals of the other nodes. */
     public static List<String> of(Collection<DescribeClusterResponse> answers, ClusterProbe probe) {
-        Map<String, List<String>> nodesByWarning = new LinkedHashMap<>();
-        for (DescribeClusterResponse answer : answers) {
-            List<String> ofNode = new ArrayList<>(answer.getSecurity().getWarningsList());
-            ofNode.addAll(answer.getWarningsList());
-            for (String warning : ofNode) {
-                // A node names itself, which would make equal warnings differ.
-                String problem = warning.replaceFirst("^node " + answer.getNodeId() + " ", "");
-                nodesByWarning
-                        .computeIfAbsent(problem, any -> new ArrayList<>())
-                        .add(String.valueOf(answer.getNodeId()));
-            }
-        }
-        List<String> warnings = new ArrayList<>();
-        nodesByWarning.forEach((warning, nodes) ->
-                warnings.add((nodes.size() == 1 ? "node " : "nodes ") + String.join(", ", nodes) + ": " + warning));
+        List<String> warnings = new ArrayList<>(ClusterDiagnosis.warnings(answers));
         probe.refusals().forEach(refusal -> warnings.add(String.valueOf(refusal.getMessage())));
         return warnings;
     }

@@ -4,18 +4,26 @@ package io.quorate.cli.cluster;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
-import io.quorate.cli.cluster.ClusterSnapshot.GroupView;
-import io.quorate.cli.cluster.ClusterSnapshot.NodeView;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.OutputFormat;
 import io.quorate.cli.output.Table;
 import io.quorate.cli.output.TableOutput;
+import io.quorate.node.cluster.diagnosis.Builds;
+import io.quorate.node.cluster.diagnosis.ClockText;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
+import io.quorate.node.cluster.diagnosis.Health;
+import io.quorate.node.cluster.diagnosis.SingleCopies;
+import io.quorate.node.cluster.diagnosis.ZoneDiagnosis;
+import io.quorate.v1.Clock;
 import io.quorate.v1.DescribeClusterResponse;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -25,7 +33,7 @@ import picocli.CommandLine.Mixin;
         name = "status",
         header = "Show nodes, leaders, generations and the health of the cluster.",
         description = "Every node is asked for its own view. Exit code 3 if there is a problem, 6 if no node answers.")
-final class StatusVerb extends ClientVerb {
+public final class StatusVerb extends ClientVerb {
     @Mixin
     private final TableOutput output = new TableOutput();
 
@@ -39,23 +47,39 @@ final class StatusVerb extends ClientVerb {
         List<String> warnings;
         try (ClusterProbe probe = new ClusterProbe(clientConfig(), terminal()::error)) {
             answers = probe.answers(bootstrap().addresses(), timeout()).values();
-            warnings = new ArrayList<>(SecurityWarnings.of(answers, probe));
+            warnings = SecurityWarnings.of(answers, probe);
         }
         ClusterSnapshot cluster = ClusterSnapshot.of(answers);
-        SingleCopies.warning(cluster).ifPresent(warnings::add);
-
         Health health = Health.of(cluster);
         OutputFormat chosen = output.format(terminal());
         if (chosen == OutputFormat.JSON) {
-            Map<String, Object> json = json(cluster, health);
-            json.put("warnings", warnings);
-            terminal().println(Json.write(json));
+            terminal().println(document(cluster, warnings));
         } else {
+            Optional<ZoneDiagnosis> zones = ZoneDiagnosis.of(cluster);
             printTables(chosen, cluster);
-            SecurityWarnings.print(terminal(), warnings);
+            SecurityWarnings.print(terminal(), withRisks(warnings, cluster, zones));
+            zones.filter(known -> known.findings().isEmpty())
+                    .ifPresent(known -> terminal().say(known.sentence()));
             terminal().say(health.sentence());
         }
         return health.level() == Health.Level.HEALTHY ? ExitCode.OK : ExitCode.UNHEALTHY;
+    }
+
+    /** The output as JSON, which a support bundle has too. */
+    public static String document(ClusterSnapshot cluster, List<String> warningsOfNodes) {
+        Optional<ZoneDiagnosis> zones = ZoneDiagnosis.of(cluster);
+        Map<String, Object> json = json(cluster, Health.of(cluster));
+        zones.ifPresent(known -> json.putAll(json(known)));
+        json.put("warnings", withRisks(warningsOfNodes, cluster, zones));
+        return Json.write(json);
+    }
+
+    private static List<String> withRisks(
+            List<String> warningsOfNodes, ClusterSnapshot cluster, Optional<ZoneDiagnosis> zones) {
+        List<String> warnings = new ArrayList<>(warningsOfNodes);
+        SingleCopies.warning(cluster).ifPresent(warnings::add);
+        zones.ifPresent(known -> known.findings().forEach(risk -> warnings.add(risk.sentence() + "; " + risk.next())));
+        return warnings;
     }
 
     private void printTables(OutputFormat chosen, ClusterSnapshot cluster) {
@@ -87,6 +111,10 @@ final class StatusVerb extends ClientVerb {
         if (kafka) {
             heads.add("KAFKA");
         }
+        boolean zones = ZoneDiagnosis.appliesTo(cluster);
+        if (zones) {
+            heads.add("ZONE");
+        }
         Table table = new Table(heads.toArray(String[]::new));
         for (NodeView node : cluster.nodes()) {
             OptionalLong contact = node.lastContactMillis();
@@ -101,6 +129,9 @@ final class StatusVerb extends ClientVerb {
                     node.scrub().map(ScrubText::describe).orElse("?")));
             if (kafka) {
                 cells.add(node.kafkaAddress().isEmpty() ? "off" : node.kafkaAddress());
+            }
+            if (zones) {
+                cells.add(NodeText.orUnknown(node.zone()));
             }
             table.row(cells.toArray());
         }
@@ -128,7 +159,7 @@ final class StatusVerb extends ClientVerb {
                     partition.generation(),
                     replicas(partition),
                     mark.isPresent() ? mark.getAsLong() : "?",
-                    remark(partition));
+                    partition.remark());
         }
         return table;
     }
@@ -138,17 +169,6 @@ final class StatusVerb extends ClientVerb {
         return partition.replicas().stream()
                 .map(node -> partition.live().contains(node) ? String.valueOf(node) : node + "✕")
                 .collect(Collectors.joining(","));
-    }
-
-    private static String remark(GroupView partition) {
-        if (!partition.hasQuorum()) {
-            return "no quorum";
-        }
-        if (!partition.hasLeader()) {
-            return partition.hasLostItsLog() ? "no replica has the log" : "no leader yet";
-        }
-        String remark = partition.isUnderReplicated() ? "under-replicated" : "";
-        return remark + (remark.isEmpty() || partition.moving().isEmpty() ? "" : ", ") + partition.moving();
     }
 
     static Map<String, Object> json(ClusterSnapshot cluster, Health health) {
@@ -161,7 +181,7 @@ final class StatusVerb extends ClientVerb {
                     "lastContactMs", contact.isPresent() ? contact.getAsLong() : null,
                     "disk", node.disk().map(StatusVerb::json).orElse(null),
                     "scrub", node.scrub().map(ScrubText::json).orElse(null),
-                    "clock", node.clock().map(ClockText::json).orElse(null),
+                    "clock", node.clock().map(StatusVerb::json).orElse(null),
                     "featureLevel", cluster.upgrade().known().get(node.id())));
             nodes.add(object);
         }
@@ -184,6 +204,21 @@ final class StatusVerb extends ClientVerb {
                 "builds", Builds.difference(cluster.nodes()).orElse(""));
     }
 
+    private static Map<String, Object> json(ZoneDiagnosis diagnosis) {
+        List<Object> zones = new ArrayList<>();
+        for (ZoneDiagnosis.Zone zone : diagnosis.zones()) {
+            zones.add(Json.object(
+                    "name", zone.name(),
+                    "nodeIds", zone.nodeIds(),
+                    "neededBy", zone.neededBy(),
+                    "neededByNames", zone.neededByNames()));
+        }
+        return Json.object(
+                "zones", zones,
+                "anyZoneMayFail", diagnosis.anyMayFail(),
+                "zoneSentence", diagnosis.sentence());
+    }
+
     private static Map<String, Object> json(ClusterSnapshot.DiskView disk) {
         OptionalLong free = disk.freeBytes();
         return Json.object(
@@ -191,6 +226,14 @@ final class StatusVerb extends ClientVerb {
                 "stalled", disk.stalled(),
                 "space", disk.space().name().toLowerCase(Locale.ROOT),
                 "freeBytes", free.isPresent() ? free.getAsLong() : null);
+    }
+
+    private static Map<String, Object> json(Clock clock) {
+        return Json.object(
+                "aheadMs", clock.getAheadMs(),
+                "undecidedMs", clock.getUndecidedMs(),
+                "leapMs", clock.getLeapMs(),
+                "doubtedMs", clock.getDoubtedMs());
     }
 
     private static Map<String, Object> groupJson(GroupView group) {

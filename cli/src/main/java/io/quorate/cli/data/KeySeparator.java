@@ -11,10 +11,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Splits a line into key and value at the first occurrence of a separator. A line without it has no key. */
-final class KeySeparator {
+public final class KeySeparator {
     private static final Pattern ESCAPE = Pattern.compile("\\\\(t|0|\\\\|x[0-9A-Fa-f]{2})");
     private static final Pattern KEY = Pattern.compile("[\\p{L}\\p{N}](.*[\\p{L}\\p{N}])?");
 
+    private final String typed;
     private final byte[] separator;
     private long found;
 
@@ -22,10 +23,11 @@ final class KeySeparator {
      * @param text the separator; {@code \t}, {@code \0} and {@code \xHH} stand for bytes that are hard to type in a
      *             shell
      */
-    KeySeparator(String text) {
+    public KeySeparator(String text) {
         if (text.isEmpty()) {
             throw CliException.usage("--key-separator is empty", "for example --key-separator : or $'\\t'");
         }
+        typed = text;
         separator = unescaped(text);
     }
 
@@ -52,16 +54,16 @@ final class KeySeparator {
     }
 
     /** Whether it begins and ends with a letter or digit, as keys do and separators hardly ever. */
-    boolean looksLikeKey() {
+    public boolean looksLikeKey() {
         return KEY.matcher(new String(separator, StandardCharsets.UTF_8)).matches();
     }
 
     /** The number of lines with a key so far. */
-    long found() {
+    public long found() {
         return found;
     }
 
-    LogRecord split(byte[] line) {
+    public LogRecord split(byte[] line) {
         int at = indexOf(line);
         if (at < 0) {
             return LogRecord.of(line);
@@ -72,7 +74,7 @@ final class KeySeparator {
     }
 
     /** @param key if empty, only the value is returned */
-    byte[] join(Optional<byte[]> key, byte[] value) {
+    public byte[] join(Optional<byte[]> key, byte[] value) {
         if (key.isEmpty()) {
             return value;
         }
@@ -81,6 +83,12 @@ final class KeySeparator {
         System.arraycopy(separator, 0, line, keyBytes.length, separator.length);
         System.arraycopy(value, 0, line, keyBytes.length + separator.length, value.length);
         return line;
+    }
+
+    /** As the user typed it. */
+    @Override
+    public String toString() {
+        return typed;
     }
 
     private int indexOf(byte[] line) {

@@ -9,17 +9,17 @@ import java.util.List;
  * Marks a record whose line ended with the file instead of a newline. With this header, {@code read} reproduces the
  * file that {@code append} was given.
  */
-final class LineEnd {
-    static final String HEADER = "quorate.line-end";
+public final class LineEnd {
+    public static final String HEADER = "quorate.line-end";
     private static final byte[] NONE = {};
 
     private LineEnd() {}
 
-    static LogRecord none(LogRecord line) {
+    public static LogRecord none(LogRecord line) {
         return line.withHeader(HEADER, NONE);
     }
 
-    static boolean isNone(List<LogRecord.Header> headers) {
+    public static boolean isNone(List<LogRecord.Header> headers) {
         return headers.stream().anyMatch(header -> header.name().equals(HEADER) && Arrays.equals(header.value(), NONE));
     }
 }

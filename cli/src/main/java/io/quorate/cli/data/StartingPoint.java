@@ -36,7 +36,7 @@ public record StartingPoint(Position position, Optional<String> remark) {
      * @param zone       for times that name none
      * @throws CliException if both are given, or {@code from} is invalid
      */
-    static StartingPoint of(OptionalLong ofArgument, @Nullable String from, Instant now, ZoneId zone) {
+    public static StartingPoint of(OptionalLong ofArgument, @Nullable String from, Instant now, ZoneId zone) {
         if (from == null) {
             return new StartingPoint(
                     ofArgument.isPresent() ? Position.offset(ofArgument.getAsLong()) : Position.earliest());
@@ -52,6 +52,10 @@ public record StartingPoint(Position position, Optional<String> remark) {
         String plain = text.strip().toLowerCase(Locale.ROOT);
         if (plain.matches("[0-9]{1,18}")) {
             return new StartingPoint(Position.offset(Long.parseLong(plain)), remarkOnNumber(plain, zone));
+        }
+        if (option.equals("--from") && plain.matches("-[0-9]{1,18}")) {
+            throw CliException.usage(
+                    "--from " + plain + " is negative", "--last " + plain.substring(1) + " prints the last records");
         }
         return switch (plain) {
             case "start", "beginning", "earliest" -> new StartingPoint(Position.earliest());

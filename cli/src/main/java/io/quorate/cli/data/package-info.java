@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /**
- * How are records appended and read?
+ * How do users name partitions, places in them, and the parts of a line?
  *
- * <p>Read {@link io.quorate.cli.data.AppendVerb} and {@link io.quorate.cli.data.AbstractReadVerb} first, then
- * {@link io.quorate.cli.data.PartitionTarget} and {@link io.quorate.cli.data.AckLedger}.
+ * <p>Read {@link io.quorate.cli.data.PartitionTarget} first, then {@link io.quorate.cli.data.StartingPoint}.
  */
 @NullMarked
 package io.quorate.cli.data;

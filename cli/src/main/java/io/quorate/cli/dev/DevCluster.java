@@ -9,16 +9,21 @@ import io.quorate.cli.base.LoopbackPorts;
 import io.quorate.cli.base.Pause;
 import io.quorate.cli.base.Version;
 import io.quorate.cli.cluster.ClusterProbe;
-import io.quorate.cli.cluster.ClusterSnapshot;
-import io.quorate.cli.cluster.Health;
 import io.quorate.cli.dev.StartOptions.TopicPlan;
+import io.quorate.cli.dev.console.DevConsole;
 import io.quorate.cli.local.DevKeys;
 import io.quorate.cli.local.DevState;
 import io.quorate.cli.output.Table;
 import io.quorate.cli.output.Terminal;
+import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.Health;
+import io.quorate.node.config.NodeConfigLoader;
+import io.quorate.node.protocol.http.exchange.HttpOptions;
+import io.quorate.node.server.ServerOptions;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Node;
 import io.quorate.v1.NodeState;
@@ -131,10 +136,16 @@ final class DevCluster {
             if (!topicsMade && allMet && hasMetadataLeader(answers)) {
                 topicsMade = createTopics(supervisor.clientConfig(), deadline);
                 healthDeadline = System.nanoTime() + HEALTH_LIMIT.toNanos();
+                if (topicsMade) {
+                    // These answers lack the topics, so the start must not end with them.
+                    deadline = Math.max(deadline, healthDeadline);
+                    continue;
+                }
             } else if (topicsMade && allMet) {
                 ClusterSnapshot cluster = ClusterSnapshot.of(answers.values());
                 boolean served = Health.of(cluster).level() != Health.Level.UNAVAILABLE;
-                if (cluster.isSettledOn(answers.keySet()) || served && System.nanoTime() > healthDeadline) {
+                if (new StartReport(cluster, options.topicPlans()).isSettledOn(answers.keySet())
+                        || served && System.nanoTime() > healthDeadline) {
                     return cluster;
                 }
             }
@@ -210,46 +221,63 @@ final class DevCluster {
             if (!supervisor.runs(node.id())) {
                 continue; // added to the cluster, and not run by this command
             }
-            table.row("  " + node.id(), supervisor.pid(node.id()), node.clientAddress(), "ready", node.leads());
+            table.row(
+                    "  " + node.id(),
+                    supervisor.pid(node.id()),
+                    node.clientAddress(),
+                    StartReport.isReady(node) ? "ready" : "not ready",
+                    node.leads());
         }
         table.aligned().forEach(terminal::println);
-        List<String> topics = new ArrayList<>();
-        for (TopicPlan topic : options.topicPlans()) {
-            long partitions = cluster.partitions().stream()
-                    .filter(partition -> partition.topic().equals(topic.name()))
-                    .count();
-            int replicas = cluster.partition(topic.name(), 0)
-                    .map(partition -> partition.replicas().size())
-                    .orElse(0);
-            topics.add(
-                    "\"" + topic.name() + "\" (" + partitions + (partitions == 1 ? " partition × " : " partitions × ")
-                            + replicas + (replicas == 1 ? " replica)" : " replicas)"));
-        }
-        Health health = Health.of(cluster);
-        say((health.level() == Health.Level.HEALTHY ? "ready in " : "running after ") + Durations.format(elapsedNanos)
-                + " · topic " + String.join(", ", topics));
-        if (health.level() != Health.Level.HEALTHY) {
-            say(health.sentence());
-        }
+        new StartReport(cluster, options.topicPlans()).sentences(elapsedNanos).forEach(this::say);
+
         String topic = options.topicPlans().get(0).name();
-        boolean needsFlag = !shownDirectory.normalize().equals(Path.of(DevState.DEFAULT_DIRECTORY));
         Optional<DevKeys> keys = supervisor
                 .keys()
                 .map(files ->
                         new DevKeys(shownDirectory.resolve(directory.root().relativize(files.directory()))));
         keys.ifPresent(files -> say("tls      required, with a login; the files of the authority and of admin are in "
                 + files.directory()));
-        String where = needsFlag
+        String where = needsDirOption()
                 ? "export QUORATE_BOOTSTRAP=" + String.join(",", supervisor.clientAddresses())
                         + keys.map(DevTls::variables).orElse("") + "\n         "
                 : "";
         say("http     " + String.join(", ", supervisor.httpAddresses()));
         say("kafka    " + String.join(",", supervisor.kafkaAddresses()));
-        say("try      " + where + "echo hello | quorate append " + topic + "\n         quorate read " + topic
+        say("try      " + where + "echo hello | quorate append " + TypedCommand.name(topic) + "\n         quorate read "
+                + TypedCommand.name(topic)
                 + "\n         curl " + keys.map(DevTls::curlArguments).orElse("")
                 + supervisor.httpAddresses().get(0) + "/v1/topics/" + topic
-                + "\n         quorate dev kill leader" + (needsFlag ? " --dir " + shownDirectory : ""));
+                + "\n         quorate dev kill leader"
+                + (needsDirOption() ? " --dir " + TypedCommand.argument(shownDirectory) : ""));
+        openConsole(supervisor);
         say("Ctrl-C stops all nodes");
+    }
+
+    private boolean needsDirOption() {
+        return !shownDirectory.normalize().equals(Path.of(DevState.DEFAULT_DIRECTORY));
+    }
+
+    /** The port is taken after the nodes have theirs, so it cannot be one that a node needs. */
+    private void openConsole(DevSupervisor supervisor) {
+        int wish = options.consolePort();
+        ConsolePort console = new ConsolePort(wish);
+        console.serveOnDemand(
+                new SupervisedFaults(directory, supervisor), () -> consoleSettings(supervisor), this::say);
+        say("console  " + console.url(supervisor.keys().isPresent())
+                + (wish == 0 || wish == console.port() ? "" : " (port " + wish + " is in use)"));
+    }
+
+    private DevConsole.Settings consoleSettings(DevSupervisor supervisor) {
+        // The node has printed its warnings itself.
+        ServerOptions node = ServerOptions.of(
+                NodeConfigLoader.load(Optional.of(supervisor.configFile()), Map.of(), List.of()), warning -> {});
+        return new DevConsole.Settings(
+                supervisor.clientConfig(),
+                options.topicPlans().get(0).name(),
+                node.http().map(HttpOptions::allowedHosts).orElse(List.of()),
+                node.settings().maxTopicBatchBytes(),
+                needsDirOption() ? Optional.of(directory.root().toAbsolutePath()) : Optional.empty());
     }
 
     /** Runs when the JVM shuts down. A stop on request is the normal end of this command, hence exit code 0. */
@@ -271,7 +299,7 @@ final class DevCluster {
         Runtime.getRuntime().halt(ExitCode.OK);
     }
 
-    private void say(String text) {
+    private synchronized void say(String text) {
         terminal.say(text);
         terminal.flush();
     }

@@ -17,6 +17,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * The directory of a dev cluster.
@@ -25,6 +26,7 @@ import java.util.Optional;
  * dev.properties       the running processes: {@link DevState}; deleted at the end
  * dev.lock             held by the process that started it
  * restart-N            asks that process to start node N again
+ * isolated-N           node N is cut off from the others
  * logs/node-N.log      the output of node N
  * data/ or ephemeral/  cluster.txt (id, number of nodes), node-N.yaml, node-N/ (its data), tls/ (with --tls)
  * </pre>
@@ -42,6 +44,41 @@ record DevDirectory(Path root) {
 
     Path restartRequest(int node) {
         return root.resolve("restart-" + node);
+    }
+
+    void requestRestart(int node) {
+        try {
+            Files.writeString(restartRequest(node), "");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** The node that was cut off last, by a verb or by the console; 0 if there is none. */
+    int isolated() {
+        return IntStream.rangeClosed(1, StartOptions.MAX_NODES)
+                .filter(node -> FileKind.exists(isolationMark(node)))
+                .findFirst()
+                .orElse(0);
+    }
+
+    /** @param isolated 0 if all nodes are connected */
+    void noteIsolated(int isolated) {
+        try {
+            for (int node = 1; node <= StartOptions.MAX_NODES; node++) {
+                if (node == isolated) {
+                    Files.writeString(isolationMark(node), "");
+                } else {
+                    Files.deleteIfExists(isolationMark(node));
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private Path isolationMark(int node) {
+        return root.resolve("isolated-" + node);
     }
 
     /** @throws CliException if no cluster runs here */

@@ -13,6 +13,7 @@ import io.quorate.wire.text.FileKind;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +37,7 @@ final class DevSupervisor {
     private final Map<Integer, NodeProcess> nodes;
     private final Consumer<String> notices;
     private final Map<Integer, Process> running = new TreeMap<>();
-    private DevState state;
+    private volatile DevState state;
     private boolean stopping;
 
     /** @param notices receives a sentence for the user when something happens to a node */
@@ -54,6 +55,7 @@ final class DevSupervisor {
     }
 
     synchronized void startAll() {
+        directory.noteIsolated(0);
         for (NodeProcess node : nodes.values()) {
             discardRequest(node.id());
             start(node);
@@ -63,6 +65,16 @@ final class DevSupervisor {
 
     synchronized boolean isStopping() {
         return stopping;
+    }
+
+    /** Does not wait for a restart that is under way. */
+    DevState state() {
+        return state;
+    }
+
+    /** The configuration of node 1. The others differ only in their addresses and files. */
+    Path configFile() {
+        return requireNonNull(nodes.get(1)).configFile();
     }
 
     List<String> clientAddresses() {
@@ -164,7 +176,7 @@ final class DevSupervisor {
         DevState.delete(directory.root());
     }
 
-    private void start(NodeProcess node) {
+    private synchronized void start(NodeProcess node) {
         Process process = node.start();
         running.put(node.id(), process);
         DevState.Node described = state.node(node.id()).orElseThrow();

@@ -16,7 +16,7 @@ final class HealVerb extends RunningDevVerb {
 
     @Override
     public Integer call() {
-        List<Integer> unreached = Isolation.set(directory().running(), 0);
+        List<Integer> unreached = Isolation.set(directory(), directory().running(), 0);
         List<String> sentences = new ArrayList<>();
         sentences.add("all nodes are connected");
         if (!unreached.isEmpty()) {

@@ -27,7 +27,7 @@ final class IsolateVerb extends RunningDevVerb {
     public Integer call() {
         DevState state = directory().running();
         liveNode(state, id);
-        List<Integer> unreached = Isolation.set(state, id);
+        List<Integer> unreached = Isolation.set(directory(), state, id);
         List<String> sentences = new ArrayList<>();
         sentences.add("node " + id + " is cut off from the others; quorate dev heal reconnects all nodes");
         if (!unreached.isEmpty()) {

@@ -25,7 +25,7 @@ final class Isolation {
      * @param isolated 0: connects all nodes
      * @return ids of the nodes that could not be told, since they are paused or not running
      */
-    static List<Integer> set(DevState state, int isolated) {
+    static List<Integer> set(DevDirectory directory, DevState state, int isolated) {
         List<Integer> unreached = new ArrayList<>();
         for (DevState.Node node : state.nodes()) {
             if (!node.isAlive() || node.process().isPaused()) {
@@ -41,6 +41,7 @@ final class Isolation {
             }
             tell(node, cut, DevTls.asNode(state.keys(), node));
         }
+        directory.noteIsolated(isolated);
         return unreached;
     }
 

@@ -7,11 +7,11 @@ import io.quorate.cli.base.Durations;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.Pause;
 import io.quorate.cli.cluster.ClusterProbe;
-import io.quorate.cli.cluster.ClusterSnapshot;
-import io.quorate.cli.cluster.ClusterSnapshot.GroupView;
 import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.local.DevState;
 import io.quorate.cli.output.Json;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
 import io.quorate.v1.DescribeClusterResponse;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -213,17 +213,21 @@ final class KillVerb extends RunningDevVerb {
                 .findFirst()
                 .orElseThrow(() -> silent > 0 ? notAnswered(name) : unknown(name));
         if (!group.hasLeader()) {
-            throw new CliException(
-                    ExitCode.UNAVAILABLE,
-                    "NO_LEADER",
-                    name + " has no leader at the moment",
-                    "quorate cluster status shows what is missing",
-                    null);
+            throw noLeader(name);
         }
         return group.leaderId();
     }
 
-    private static CliException unknown(String name) {
+    static CliException noLeader(String name) {
+        return new CliException(
+                ExitCode.UNAVAILABLE,
+                "NO_LEADER",
+                name + " has no leader at the moment",
+                "quorate cluster status shows what is missing",
+                null);
+    }
+
+    static CliException unknown(String name) {
         return new CliException(
                 ExitCode.NOT_FOUND,
                 "UNKNOWN_PARTITION",

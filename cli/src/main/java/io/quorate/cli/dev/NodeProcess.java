@@ -20,7 +20,7 @@ import java.util.Set;
  * @param jvmOptions more options for its JVM
  */
 record NodeProcess(int id, Path configFile, Path log, String heap, List<String> jvmOptions) {
-    private static final Set<String> LOG_LEVELS = Set.of("QUORATE_LOG_LEVEL", "QUORATE_LOGLEVEL");
+    private static final Set<String> LOGGING = Set.of("QUORATE_LOG_LEVEL", "QUORATE_LOGLEVEL", "QUORATE_LOG_FORMAT");
 
     /**
      * Java 22 and newer warn about native libraries, and Java 23 and newer about sun.misc.Unsafe, unless told
@@ -50,8 +50,7 @@ record NodeProcess(int id, Path configFile, Path log, String heap, List<String> 
         builder.redirectErrorStream(true);
         builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
         Map<String, String> environment = builder.environment();
-        // Such variables may belong to another node of the user, and would override this node's file.
-        environment.keySet().removeIf(name -> name.startsWith("QUORATE_") && !LOG_LEVELS.contains(name));
+        environment.keySet().removeIf(name -> !inherits(name));
         // As in bin/quorate for a server: allows large pages for buffers that are written to disk.
         environment.putIfAbsent("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1");
         try {
@@ -59,6 +58,11 @@ record NodeProcess(int id, Path configFile, Path log, String heap, List<String> 
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Quorate's other variables may belong to another node of the user, and would override this node's file. */
+    static boolean inherits(String variable) {
+        return LOGGING.contains(variable) || !variable.startsWith("QUORATE_");
     }
 
     List<String> command() {
@@ -70,6 +74,7 @@ record NodeProcess(int id, Path configFile, Path log, String heap, List<String> 
         command.add("-XX:+ExitOnOutOfMemoryError");
         command.addAll(COMPILER_OPTIONS);
         command.add("-Xlog:disable");
+        command.add("-Djava.locale.providers=SPI");
         command.add("-Dio.grpc.netty.shaded.io.netty.leakDetection.level=disabled");
         command.add("-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false");
         if (javaVersion >= WARNS_OF_NATIVE_ACCESS) {

@@ -10,9 +10,6 @@ import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.cli.local.DevState;
 import io.quorate.cli.local.ProcessRef;
 import io.quorate.cli.output.Json;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -48,11 +45,7 @@ final class RestartVerb extends RunningDevVerb {
                     "quorate dev stop, then quorate dev",
                     null);
         }
-        try {
-            Files.writeString(directory.restartRequest(id), "");
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        directory.requestRestart(id);
         long deadline = begin + LIMIT.toNanos();
         ProcessRef process = awaitProcess(directory, before, deadline);
         try (ClusterProbe probe = probe(state)) {

@@ -12,9 +12,10 @@ import picocli.CommandLine.Option;
 
 /** The options of {@code dev start}. */
 final class StartOptions {
-    private static final int MAX_NODES = 9;
+    static final int MAX_NODES = 9;
     private static final int PEER_PORT_DISTANCE = 100;
     private static final int HTTP_PORT_DISTANCE = 200;
+    private static final int CONSOLE_PORT_DISTANCE = 300;
     private static final int MAX_PORT = 65_535;
 
     @Option(
@@ -46,7 +47,7 @@ final class StartOptions {
             paramLabel = "PORT",
             defaultValue = "7400",
             description = "Client port of node 1; the other nodes follow. Ports for peers are 100 higher, for HTTP 200."
-                    + " Kafka's clients get 9092 and up, or free ports if those are in use."
+                    + " The console gets the port 300 higher and Kafka's clients 9092 and up, or free ports if those are in use."
                     + " 0: any free ports. Default: ${DEFAULT-VALUE}.")
     int port;
 
@@ -87,6 +88,11 @@ final class StartOptions {
 
     int httpPort() {
         return port + HTTP_PORT_DISTANCE;
+    }
+
+    /** 0: any free port. */
+    int consolePort() {
+        return port == 0 || port + CONSOLE_PORT_DISTANCE > MAX_PORT ? 0 : port + CONSOLE_PORT_DISTANCE;
     }
 
     int peerPort() {

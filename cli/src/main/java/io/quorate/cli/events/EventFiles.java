@@ -11,7 +11,8 @@ import io.quorate.v1.Event;
 import io.quorate.v1.EventKind;
 import io.quorate.wire.text.FileKind;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -19,7 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Reads the events in the data directory of a node, which need not be running. Changes nothing there. */
-final class EventFiles {
+public final class EventFiles {
     /** The detail of an event that names the partition of a group. */
     private static final Pattern NAME = Pattern.compile("([^/]+)/(\\d{1,9})(?:,.*)?");
 
@@ -31,6 +32,11 @@ final class EventFiles {
      * @throws CliException if the directory does not exist or cannot be read
      */
     static List<Event> read(Path dataDirectory) {
+        return readNewest(dataDirectory, Integer.MAX_VALUE);
+    }
+
+    /** As {@link #read}, with no more than {@code limit} events in memory. */
+    public static List<Event> readNewest(Path dataDirectory, int limit) {
         if (!FileKind.isDirectory(dataDirectory.resolve(EventRing.DIRECTORY))) {
             throw new CliException(
                     ExitCode.NOT_FOUND,
@@ -39,22 +45,29 @@ final class EventFiles {
                     "name the data.dir of a node's configuration, which contains " + EventRing.DIRECTORY + "/",
                     null);
         }
-        List<NodeEvent> found = new ArrayList<>();
+        Deque<NodeEvent> found = new ArrayDeque<>();
+        Map<Long, Matcher> names = new TreeMap<>();
         try {
-            EventRing.read(new NioDisk(), dataDirectory, found::add);
+            EventRing.read(new NioDisk(), dataDirectory, event -> {
+                noteName(event, names);
+                found.addLast(event);
+                if (found.size() > limit) {
+                    found.removeFirst();
+                }
+            });
         } catch (StorageException e) {
             throw new CliException(ExitCode.FAILED, "IO", e.getMessage(), "", e);
         }
-        Map<Long, Matcher> names = new TreeMap<>();
-        for (NodeEvent event : found) {
-            Matcher name = NAME.matcher(event.detail());
-            boolean naming = event.kind() == io.quorate.node.api.EventKind.REPLICA_OPENED
-                    || event.kind() == io.quorate.node.api.EventKind.TOPIC_DELETED;
-            if (naming && name.matches()) {
-                names.put(event.groupId(), name);
-            }
-        }
         return found.stream().map(event -> toMessage(event, names)).toList();
+    }
+
+    private static void noteName(NodeEvent event, Map<Long, Matcher> names) {
+        Matcher name = NAME.matcher(event.detail());
+        boolean naming = event.kind() == io.quorate.node.api.EventKind.REPLICA_OPENED
+                || event.kind() == io.quorate.node.api.EventKind.TOPIC_DELETED;
+        if (naming && name.matches()) {
+            names.put(event.groupId(), name);
+        }
     }
 
     private static Event toMessage(NodeEvent event, Map<Long, Matcher> names) {

@@ -5,7 +5,10 @@ import io.quorate.cli.output.Json;
 import io.quorate.cli.output.OutputFormat;
 import io.quorate.cli.output.Table;
 import io.quorate.cli.output.Terminal;
+import io.quorate.node.cluster.diagnosis.EventText;
+import io.quorate.node.cluster.diagnosis.Located;
 import io.quorate.v1.Event;
+import io.quorate.v1.ListEventsResponse;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -26,8 +29,12 @@ public final class EventPrinter {
         this.format = format;
     }
 
-    /** An event, and the id of its node; 0 if unknown. */
-    public record Located(int nodeId, Event event) {}
+    public static void printTable(Terminal terminal, ListEventsResponse ofNode) {
+        new EventPrinter(terminal, OutputFormat.TABLE)
+                .print(ofNode.getEventsList().stream()
+                        .map(event -> new Located(ofNode.getNodeId(), event))
+                        .toList());
+    }
 
     void print(List<Located> events) {
         if (format == OutputFormat.JSON) {

@@ -7,10 +7,13 @@ import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.Moment;
 import io.quorate.cli.base.Pause;
+import io.quorate.cli.bundle.Bundle;
+import io.quorate.cli.bundle.Part;
 import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.cli.data.PartitionTarget;
-import io.quorate.cli.events.EventPrinter.Located;
 import io.quorate.cli.output.OutputFormat;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.Located;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Event;
 import io.quorate.v1.ListEventsRequest;
@@ -21,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,10 +44,15 @@ import picocli.CommandLine.Parameters;
                     + " nodes. Oldest first, by the clocks of the nodes."
         })
 public final class EventsVerb extends ClientVerb {
+    /** The most events that a node sends in one answer. */
+    public static final int MAX_LIMIT = 5_000;
+
     private static final long FOLLOW_PAUSE_MILLIS = 500;
-    private static final int MAX_LIMIT = 5_000;
     /** A running node answers in milliseconds. */
     private static final Duration PATIENCE = Duration.ofSeconds(2);
+
+    private static final Comparator<Located> BY_TIME =
+            Comparator.comparingLong(located -> located.event().getTimeMs());
 
     @Parameters(
             arity = "0..1",
@@ -81,6 +90,12 @@ public final class EventsVerb extends ClientVerb {
     private @Nullable Path dataDirectory;
 
     @Option(
+            names = "--from",
+            paramLabel = "FILE",
+            description = "Read a support bundle instead of asking a cluster. --since counts back from its time.")
+    private @Nullable Path bundleFile;
+
+    @Option(
             names = {"-o", "--output"},
             paramLabel = "FORMAT",
             description = "table, plain or json (an object per line). Default: table on a terminal, else plain.")
@@ -96,11 +111,12 @@ public final class EventsVerb extends ClientVerb {
             throw CliException.usage("--limit " + limit + " is not from 1 to " + MAX_LIMIT, "narrow it with --since");
         }
         Optional<PartitionTarget> wanted = Optional.ofNullable(target).map(PartitionTarget::parseWithoutOffset);
-        long sinceMillis = sinceMillis();
-        if (dataDirectory != null) {
-            printFiles(wanted, sinceMillis);
+        if (bundleFile != null) {
+            printBundle(context.workingDirectory().resolve(bundleFile), wanted);
+        } else if (dataDirectory != null) {
+            printFiles(wanted, sinceMillis(Instant.now()));
         } else {
-            askNodes(wanted, sinceMillis);
+            askNodes(wanted, sinceMillis(Instant.now()));
         }
         return ExitCode.OK;
     }
@@ -110,19 +126,68 @@ public final class EventsVerb extends ClientVerb {
             throw CliException.usage(
                     "--data-dir reads the files of one node as they are", "leave out --node and --follow");
         }
-        List<Located> events = EventFiles.read(context.workingDirectory().resolve(dataDirectory)).stream()
+        printer()
+                .print(newest(
+                        0, EventFiles.read(context.workingDirectory().resolve(dataDirectory)), wanted, sinceMillis));
+    }
+
+    private void printBundle(Path file, Optional<PartitionTarget> wanted) {
+        if (dataDirectory != null || follow) {
+            throw CliException.usage("--from reads a bundle as it is", "leave out --data-dir and --follow");
+        }
+        try (Bundle bundle = Bundle.open(file)) {
+            long sinceMillis = sinceMillis(bundle.manifest().time());
+            bundle.introduce(terminal());
+            Map<Integer, ListEventsResponse> stored = bundle.events();
+            // If a node runs although its directory was read, that was a former directory, with another history.
+            for (int id : bundle.manifest().directories()) {
+                bundle.read(Part.events(Part.folderOfDirectory(id))).ifPresent(found -> stored.putIfAbsent(id, found));
+            }
+            stored.keySet().removeIf(id -> node != null && !node.equals(id));
+            if (stored.isEmpty()) {
+                throw bundle.lacks(
+                        "the events of " + (node == null ? "all nodes" : "node " + node),
+                        "quorate support bundle --data-dir DIR adds those of a stopped node");
+            }
+            if (wanted.isPresent() && !isNamed(wanted, stored.values(), bundle)) {
+                throw unknown(wanted.get());
+            }
+            List<Located> events = new ArrayList<>();
+            stored.forEach((id, ofNode) -> events.addAll(newest(id, ofNode.getEventsList(), wanted, sinceMillis)));
+            events.sort(BY_TIME);
+            printer().print(events);
+        }
+    }
+
+    /** A quiet partition may have no event in the bundle, and a deleted one is in no view. */
+    private static boolean isNamed(
+            Optional<PartitionTarget> wanted, Collection<ListEventsResponse> stored, Bundle bundle) {
+        if (stored.stream()
+                .flatMap(ofNode -> ofNode.getEventsList().stream())
+                .anyMatch(event -> event.hasGroupId() && concerns(event, wanted))) {
+            return true;
+        }
+        Collection<DescribeClusterResponse> views = bundle.views().values();
+        return !views.isEmpty()
+                && ClusterSnapshot.of(views).partitions().stream()
+                        .anyMatch(partition -> names(wanted.orElseThrow(), partition.topic(), partition.partition()));
+    }
+
+    /** Chooses among the stored events of one node, as a running node would. */
+    private List<Located> newest(int nodeId, List<Event> all, Optional<PartitionTarget> wanted, long sinceMillis) {
+        List<Located> events = all.stream()
                 .filter(event -> event.getTimeMs() >= sinceMillis && concerns(event, wanted))
-                .map(event -> new Located(0, event))
+                .map(event -> new Located(nodeId, event))
                 .toList();
-        printer().print(events.subList(Math.max(0, events.size() - limit), events.size()));
+        return events.subList(Math.max(0, events.size() - limit), events.size());
     }
 
     private static boolean concerns(Event event, Optional<PartitionTarget> wanted) {
-        return wanted.isEmpty()
-                || !event.hasGroupId()
-                || event.getTopic().equals(wanted.get().topic())
-                        && (wanted.get().partition().isEmpty()
-                                || wanted.get().partition().getAsInt() == event.getPartition());
+        return wanted.isEmpty() || !event.hasGroupId() || names(wanted.get(), event.getTopic(), event.getPartition());
+    }
+
+    private static boolean names(PartitionTarget wanted, String topic, int partition) {
+        return wanted.topic().equals(topic) && wanted.partition().orElse(partition) == partition;
     }
 
     private void askNodes(Optional<PartitionTarget> wanted, long sinceMillis) {
@@ -168,7 +233,7 @@ public final class EventsVerb extends ClientVerb {
                 probe.answers(bootstrap().addresses(), timeout()).values()) {
             for (Node each : answer.getNodesList()) {
                 if (!each.getClientAddress().isEmpty() && (node == null || node == each.getNodeId())) {
-                    addresses.putIfAbsent(each.getNodeId(), each.getClientAddress());
+                    addresses.putIfAbsent(each.getNodeId(), probe.addressOf(each));
                 }
             }
         }
@@ -200,8 +265,7 @@ public final class EventsVerb extends ClientVerb {
                 answer.getEventsList().forEach(event -> events.add(new Located(id, event)));
             }
         });
-        events.sort(
-                Comparator.comparingLong((Located located) -> located.event().getTimeMs()));
+        events.sort(BY_TIME);
         return events;
     }
 
@@ -210,12 +274,12 @@ public final class EventsVerb extends ClientVerb {
         return new EventPrinter(terminal(), chosen);
     }
 
-    private long sinceMillis() {
+    private long sinceMillis(Instant now) {
         if (since == null) {
             return 0;
         }
         try {
-            Moment moment = Moment.parse(since, Instant.now(), ZoneId.systemDefault());
+            Moment moment = Moment.parse(since, now, ZoneId.systemDefault());
             return Math.max(0, moment.instant().toEpochMilli());
         } catch (IllegalArgumentException e) {
             throw CliException.usage("--since \"" + since + "\" " + e.getMessage(), "quorate events --help shows how");

@@ -2,8 +2,6 @@
 package io.quorate.cli.explain;
 
 import io.quorate.cli.base.CliException;
-import io.quorate.cli.explain.Finding.Cause;
-import io.quorate.cli.explain.Finding.Severity;
 import io.quorate.cli.output.TextBytes;
 import io.quorate.cli.security.RuleOptions;
 import io.quorate.client.security.Operation;
@@ -12,6 +10,12 @@ import io.quorate.client.security.Rule;
 import io.quorate.client.security.SecurityAdmin;
 import io.quorate.client.security.SecurityAdmin.Mode;
 import io.quorate.client.security.SecurityAdmin.Verdict;
+import io.quorate.node.cluster.diagnosis.Explanation;
+import io.quorate.node.cluster.diagnosis.Finding;
+import io.quorate.node.cluster.diagnosis.Finding.Cause;
+import io.quorate.node.cluster.diagnosis.Finding.Severity;
+import io.quorate.node.cluster.diagnosis.Findings;
+import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -90,8 +94,8 @@ final class AccessDiagnosis {
             return "log in, or name a user with --as";
         }
         return verdict.rule()
-                .map(rule -> "an administrator lifts the denial: quorate acl remove " + RuleOptions.of(rule))
-                .orElseGet(() ->
-                        "an administrator grants it to an enabled user: quorate acl add " + RuleOptions.of(wanted));
+                .map(rule -> "an administrator lifts the denial: `quorate acl remove " + RuleOptions.of(rule) + "`")
+                .orElseGet(() -> "an administrator grants it to an enabled user: `quorate acl add "
+                        + RuleOptions.of(wanted) + "`");
     }
 }

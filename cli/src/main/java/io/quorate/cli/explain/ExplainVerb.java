@@ -5,6 +5,7 @@ import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.bundle.Bundle;
 import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.cli.cluster.SecurityWarnings;
 import io.quorate.cli.data.PartitionTarget;
@@ -15,9 +16,15 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.security.Operation;
 import io.quorate.client.security.Resource;
 import io.quorate.client.security.SecurityAdmin;
+import io.quorate.node.cluster.diagnosis.ClusterDiagnosis;
+import io.quorate.node.cluster.diagnosis.Evidence;
+import io.quorate.node.cluster.diagnosis.Explanation;
+import io.quorate.node.cluster.diagnosis.Finding;
+import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +50,7 @@ public final class ExplainVerb extends ClientVerb {
     /** A running node sends its events in milliseconds. */
     private static final Duration EVENTS_PATIENCE = Duration.ofSeconds(2);
 
-    private static final int RECENT_EVENTS = 1_000;
+    static final int RECENT_EVENTS = 1_000;
 
     @Parameters(arity = "0..1", paramLabel = "TOPIC[/PARTITION]", description = "The topic or partition to explain.")
     private @Nullable String target;
@@ -72,6 +79,13 @@ public final class ExplainVerb extends ClientVerb {
                     "Explain whether Kafka's clients on this machine can reach the addresses that the nodes advertise.")
     private boolean kafka;
 
+    @Option(
+            names = "--from",
+            paramLabel = "FILE",
+            description =
+                    "Read a support bundle instead of asking a cluster. Without a name, explain the whole cluster.")
+    private @Nullable Path bundleFile;
+
     @Mixin
     private final TextOutput output = new TextOutput();
 
@@ -85,13 +99,21 @@ public final class ExplainVerb extends ClientVerb {
     @Override
     public Integer call() {
         boolean aboutRights = user != null || operation != null;
+        if (bundleFile != null && (kafka || aboutRights)) {
+            throw CliException.usage(
+                    "--kafka, --as and --operation need a running cluster", "leave out --from to ask one");
+        }
         if (kafka && (target != null || group != null || aboutRights)) {
             throw CliException.usage("--kafka explains the whole cluster", "use quorate explain --kafka by itself");
         }
-        if (target != null && group != null || target == null && group == null && !aboutRights && !kafka) {
+        boolean needsName = !aboutRights && !kafka && bundleFile == null;
+        if (target != null && group != null || target == null && group == null && needsName) {
             throw CliException.usage(
                     "name either a topic or a group",
                     "for example quorate explain orders, or quorate explain --group billing");
+        }
+        if (bundleFile != null) {
+            return report(diagnose(context.workingDirectory().resolve(bundleFile)));
         }
         try {
             return report(aboutRights ? List.of(rights()) : diagnose());
@@ -133,6 +155,23 @@ public final class ExplainVerb extends ClientVerb {
         return TopicDiagnosis.of(evidence, name, PartitionTarget.parse(target).partition());
     }
 
+    private List<Explanation> diagnose(Path file) {
+        String name = resource().name();
+        try (Bundle bundle = Bundle.open(file)) {
+            bundle.introduce(terminal());
+            Map<Integer, DescribeClusterResponse> views = bundle.views();
+            if (views.isEmpty()) {
+                throw bundle.lacks("the view of a running node", "quorate events --from FILE shows what it has");
+            }
+            warnings = ClusterDiagnosis.warnings(views.values());
+            BundleDiagnosis diagnosis = new BundleDiagnosis(views, bundle.events());
+            if (target != null) {
+                return diagnosis.ofTopic(name, PartitionTarget.parse(target).partition());
+            }
+            return group != null ? diagnosis.ofGroup(bundle, name) : diagnosis.ofCluster();
+        }
+    }
+
     private Explanation rights() {
         try (QuorateClient client = connect()) {
             return AccessDiagnosis.ofRights(
@@ -168,7 +207,7 @@ public final class ExplainVerb extends ClientVerb {
                             "warnings",
                             warnings)));
         } else {
-            explanations.forEach(this::print);
+            explanations.forEach(new ExplanationPrinter(terminal())::print);
             SecurityWarnings.print(terminal(), warnings);
         }
         if (explanations.stream().anyMatch(Explanation::isUnknown)) {
@@ -186,7 +225,7 @@ public final class ExplainVerb extends ClientVerb {
             for (DescribeClusterResponse answer : answers.values()) {
                 answer.getNodesList().stream()
                         .filter(node -> node.getNodeId() == answer.getNodeId())
-                        .forEach(node -> addresses.add(node.getClientAddress()));
+                        .forEach(node -> addresses.add(probe.addressOf(node)));
             }
             // Only events in memory: a node whose disk hangs must be able to answer, too.
             Map<Integer, ListEventsResponse> events = probe.events(
@@ -198,33 +237,6 @@ public final class ExplainVerb extends ClientVerb {
                     EVENTS_PATIENCE);
             return new Evidence(answers, events);
         }
-    }
-
-    private void print(Explanation explanation) {
-        terminal().println(explanation.sentence() + ".");
-        for (Finding finding : explanation.findings()) {
-            if (!finding.sentence().equals(explanation.sentence())) {
-                terminal().println("");
-                terminal().println("  " + mark(finding) + " " + finding.sentence() + ".");
-            }
-            finding.evidence().forEach(fact -> terminal().println("      · " + fact));
-            if (!finding.next().isEmpty()) {
-                terminal().println("    → " + finding.next());
-            }
-        }
-        if (!explanation.isWell() && !explanation.history().isEmpty()) {
-            terminal().println("");
-            terminal().println("  recent events:");
-            explanation.history().forEach(event -> terminal().println("      · " + event));
-        }
-    }
-
-    private static String mark(Finding finding) {
-        return switch (finding.severity()) {
-            case INFO -> "note:";
-            case WARNING -> "warning:";
-            case OUTAGE -> "outage:";
-        };
     }
 
     private static List<Object> json(List<Explanation> explanations) {

@@ -1,22 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.explain;
 
-import io.quorate.cli.explain.Finding.Cause;
-import io.quorate.cli.explain.Finding.Severity;
+import io.quorate.cli.output.Json;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.consumer.GroupDescription;
 import io.quorate.client.consumer.GroupPosition;
-import io.quorate.node.api.GroupApi;
+import io.quorate.client.consumer.GroupSummary;
+import io.quorate.node.cluster.diagnosis.Evidence;
+import io.quorate.node.cluster.diagnosis.Explanation;
+import io.quorate.node.cluster.diagnosis.GroupDiagnosis;
+import io.quorate.v1.ConsumerGroup;
+import io.quorate.v1.ConsumerGroupKind;
+import io.quorate.v1.ConsumerGroupState;
+import io.quorate.v1.DescribeGroupResponse;
+import io.quorate.v1.GroupPartition;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 
-/** Asks the cluster about a consumer group. Explains the group, and each unwell partition on which it depends. */
+/** Asks the cluster about a consumer group, for its {@link GroupDiagnosis}. */
 final class GroupInquiry {
-    private static final int MAX_HISTORY = 8;
-
     private final QuorateClient client;
     private final Evidence evidence;
     private final String name;
@@ -35,74 +39,68 @@ final class GroupInquiry {
             return ofRefusal(evidence, name, e);
         }
         Instant longAgo = group.time().minus(GroupDiagnosis.STUCK_AFTER);
-        List<Explanation> all = new ArrayList<>();
-        all.add(GroupDiagnosis.of(group, at -> hasUnreadRecordsBefore(at, longAgo), history(evidence, name)));
-        all.addAll(
-                unwell(evidence, GroupApi.TOPIC, OptionalInt.of(group.summary().coordinatorPartition())));
-        for (GroupPosition at : group.positions()) {
-            if (at.lag().isEmpty()) {
-                all.addAll(unwell(
-                        evidence,
-                        at.partition().topic(),
-                        OptionalInt.of(at.partition().partition())));
-            }
-        }
-        return all;
+        return GroupDiagnosis.of(evidence, toMessage(group), at -> hasUnreadRecordsBefore(at, longAgo), Json::write);
     }
 
-    private boolean hasUnreadRecordsBefore(GroupPosition at, Instant time) {
-        long firstUnread = at.highWatermark().orElseThrow() - at.lag().orElseThrow();
-        return client.admin().findOffset(at.partition().topic(), at.partition().partition(), time) > firstUnread;
+    private boolean hasUnreadRecordsBefore(GroupPartition at, Instant time) {
+        long firstUnread = at.getHighWatermark() - at.getLag();
+        return client.admin().findOffset(at.getTopic(), at.getPartition(), time) > firstUnread;
     }
 
     /** Explains why a group cannot be described. Rethrows a refusal that is about the request itself. */
     static List<Explanation> ofRefusal(Evidence evidence, String name, QuorateException refusal) {
         if (refusal.kind() == QuorateException.Kind.UNKNOWN_GROUP) {
-            return List.of(TopicDiagnosis.alone(
-                    name,
-                    new Finding(
-                            Cause.UNKNOWN_GROUP,
-                            Severity.OUTAGE,
-                            "there is no group " + name,
-                            history(evidence, name),
-                            "quorate group list shows the groups; the first member or commit creates one")));
+            return GroupDiagnosis.ofUnknown(evidence, name);
         }
         if (!refusal.isTransient()) {
             throw refusal;
         }
-        List<Explanation> all = new ArrayList<>();
-        all.add(TopicDiagnosis.alone(
-                name,
-                new Finding(
-                        Cause.COORDINATOR_UNAVAILABLE,
-                        Severity.OUTAGE,
-                        "the coordinator of group " + name
-                                + " does not answer: members cannot commit, and stop reading when their sessions end",
-                        List.of(String.valueOf(refusal.getMessage())),
-                        "the group goes on when its partition of " + GroupApi.TOPIC + " has a leader")));
         String partition = refusal.lastRefusal().orElse(refusal).metadata().get("coordinator_partition");
-        all.addAll(unwell(
+        return GroupDiagnosis.ofUnavailable(
                 evidence,
-                GroupApi.TOPIC,
-                partition == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(partition))));
-        return all;
+                name,
+                String.valueOf(refusal.getMessage()),
+                partition == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(partition)));
     }
 
-    private static List<Explanation> unwell(Evidence evidence, String topic, OptionalInt partition) {
-        return TopicDiagnosis.of(evidence, topic, partition).stream()
-                .filter(found -> !found.isWell() && !found.isUnknown())
-                .toList();
+    /** The diagnosis works on the coordinator's message, because a node has no client library. */
+    static DescribeGroupResponse toMessage(GroupDescription group) {
+        DescribeGroupResponse.Builder message = DescribeGroupResponse.newBuilder()
+                .setNowMs(group.time().toEpochMilli())
+                .setTrouble(group.trouble().orElse(""));
+        GroupSummary summary = group.summary();
+        ConsumerGroup.Builder head = message.getGroupBuilder()
+                .setName(summary.name())
+                .setGeneration(summary.generation())
+                .setCoordinatorPartition(summary.coordinatorPartition());
+        if (summary.kind() != GroupSummary.Kind.OTHER) {
+            head.setKind(ConsumerGroupKind.valueOf("CONSUMER_GROUP_KIND_" + summary.kind()));
+        }
+        if (summary.state() != GroupSummary.State.OTHER) {
+            head.setState(ConsumerGroupState.valueOf("CONSUMER_GROUP_STATE_" + summary.state()));
+        }
+        group.members().forEach(member -> message.addMembersBuilder()
+                .setMemberId(member.id())
+                .setClient(member.client())
+                .addAllTopics(member.topics())
+                .setSessionTimeoutMs((int) member.sessionTimeout().toMillis())
+                .setSilentMs(member.silence().toMillis())
+                .setConnected(member.connected()));
+        group.positions().forEach(position -> message.addPartitions(toMessage(position)));
+        return message.build();
     }
 
-    private static List<String> history(Evidence evidence, String name) {
-        String named = "group \"" + name + "\"";
-        List<String> all =
-                evidence
-                        .events(event -> event.getTopic().equals(GroupApi.TOPIC)
-                                && event.getDetail().contains(named))
-                        .stream()
-                        .map(evidence::describe)
-                        .toList();
-        return all.subList(Math.max(0, all.size() - MAX_HISTORY), all.size());
+    private static GroupPartition toMessage(GroupPosition position) {
+        GroupPartition.Builder at = GroupPartition.newBuilder()
+                .setTopic(position.partition().topic())
+                .setPartition(position.partition().partition())
+                .setNextOwner(position.nextOwner().orElse(""));
+        position.commit().ifPresent(last -> at.setCommitted(last.offset())
+                .setCommitTimeMs(last.time().toEpochMilli()));
+        position.owner().ifPresent(owner -> at.setOwner(owner.memberId()).setRevoking(owner.revoking()));
+        position.lowWatermark().ifPresent(at::setLowWatermark);
+        position.highWatermark().ifPresent(at::setHighWatermark);
+        position.lag().ifPresent(at::setLag);
+        return at.build();
     }
 }

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.explain;
 
-import io.quorate.cli.cluster.ClusterSnapshot;
-import io.quorate.cli.cluster.ClusterSnapshot.NodeView;
-import io.quorate.cli.explain.Finding.Cause;
-import io.quorate.cli.explain.Finding.Severity;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
+import io.quorate.node.cluster.diagnosis.Explanation;
+import io.quorate.node.cluster.diagnosis.Finding.Cause;
+import io.quorate.node.cluster.diagnosis.Finding.Severity;
+import io.quorate.node.cluster.diagnosis.Findings;
 import io.quorate.node.config.HostPort;
 import java.util.List;
 import java.util.Map;

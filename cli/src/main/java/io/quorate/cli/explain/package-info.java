@@ -2,9 +2,8 @@
 /**
  * Why is a topic not served, or a consumer group not making progress?
  *
- * <p>Read {@link io.quorate.cli.explain.ExplainVerb} first, then {@link io.quorate.cli.explain.Evidence} and
- * {@link io.quorate.cli.explain.Diagnosis}. For consumer groups, go on with
- * {@link io.quorate.cli.explain.GroupInquiry}.
+ * <p>Read {@link io.quorate.cli.explain.ExplainVerb} first, which asks the nodes. The diagnosis of topics and
+ * groups is in {@link io.quorate.node.cluster.diagnosis}.
  */
 @NullMarked
 package io.quorate.cli.explain;

@@ -55,13 +55,22 @@ abstract class AbstractLogVerb extends Verb {
 
     @Override
     public final Integer call() {
+        return open(this::look);
+    }
+
+    /** Work on the open directory. */
+    interface Work<T> {
+        T on(DirectoryInspection found) throws IOException;
+    }
+
+    final <T> T open(Work<T> work) {
         Path path =
                 context.workingDirectory().resolve(directory).toAbsolutePath().normalize();
         if (!FileKind.isDirectory(path)) {
             throw notFound("no directory " + path);
         }
         try (DirectoryInspection found = find(path)) {
-            return look(found);
+            return work.on(found);
         } catch (StorageException e) {
             throw new CliException(
                     ExitCode.PRECONDITION,

@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "node",
-        header = "List, add, remove, replace and readmit nodes of the cluster.",
+        header = "List, add, drain, remove, replace and readmit nodes of the cluster.",
         description = "A change continues after the verb has ended; quorate cluster status shows its progress.",
         synopsisSubcommandLabel = "VERB")
 public final class NodeVerb extends Verb {
@@ -21,6 +21,9 @@ public final class NodeVerb extends Verb {
         return new CommandLine(new NodeVerb(context))
                 .addSubcommand(new NodeListVerb(context))
                 .addSubcommand(new NodeAddVerb(context))
+                .addSubcommand(new NodeCanStopVerb(context))
+                .addSubcommand(new NodeDrainVerb(context))
+                .addSubcommand(new NodeUndrainVerb(context))
                 .addSubcommand(new NodeRemoveVerb(context))
                 .addSubcommand(new NodeReplaceVerb(context))
                 .addSubcommand(new NodeReadmitVerb(context))

@@ -151,9 +151,20 @@ public final class Terminal {
 
     /** Prints a verb's help with its colours. It must contain no text of users. */
     public synchronized void printHelp(String help) {
+        writeUnescaped(help);
+    }
+
+    /** Empties the screen, if standard output is a terminal. */
+    public synchronized void clearScreen() {
+        if (outIsTty) {
+            writeUnescaped("\033[H\033[J");
+        }
+    }
+
+    private void writeUnescaped(String text) {
         flush();
         try {
-            rawOut.write(help.getBytes(StandardCharsets.UTF_8));
+            rawOut.write(text.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw failedWrite(e);
         }

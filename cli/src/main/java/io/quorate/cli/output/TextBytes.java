@@ -37,6 +37,11 @@ public final class TextBytes {
                 .orElseGet(() -> "base64:" + Base64.getEncoder().encodeToString(bytes));
     }
 
+    /** The bytes as text with escapes for its control characters; or as {@code base64:...}. */
+    public static String unquoted(byte[] bytes) {
+        return decode(bytes).map(TextBytes::escaped).orElseGet(() -> quoted(bytes));
+    }
+
     /** The text with escapes for its control characters, for output that does not pass a {@link Terminal}. */
     public static String escaped(String text) {
         return EscapingOutput.escape(text);

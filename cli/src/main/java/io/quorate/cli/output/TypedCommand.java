@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.output;
 
+import io.quorate.node.text.ShellWords;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -21,14 +22,18 @@ public final class TypedCommand {
         return COMMAND.matcher(advice).replaceAll(Matcher.quoteReplacement(command + " "));
     }
 
-    /** A name that stands after the options. It must be taken neither for an option nor for a file of arguments. */
+    /** See {@link ShellWords#name(String)}. */
     public static String name(String name) {
-        return (name.startsWith("-") ? "-- " : "") + argument(name.startsWith("@") ? "@" + name : name);
+        return ShellWords.name(name);
     }
 
-    /** An argument as a shell needs it: in quotes, unless all of its characters are harmless. */
+    /** See {@link ShellWords#name(String, String)}. */
+    public static String name(String name, String options) {
+        return ShellWords.name(name, options);
+    }
+
+    /** See {@link ShellWords#argument}. */
     public static String argument(Object value) {
-        String text = value.toString();
-        return text.matches("[\\w@:,./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+        return ShellWords.argument(value);
     }
 }

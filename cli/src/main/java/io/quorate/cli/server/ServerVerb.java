@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -78,6 +79,7 @@ public final class ServerVerb extends Verb {
     @Override
     public Integer call() {
         Optional<Path> config = Optional.ofNullable(file).map(context.workingDirectory()::resolve);
+        LogFormat format = logFormat();
         try {
             if (showConfig) {
                 terminal()
@@ -90,7 +92,7 @@ public final class ServerVerb extends Verb {
                 terminal().flush();
                 warningsAboutFiles(checked).forEach(warning -> terminal().error("warning: " + warning));
             } else {
-                run(checked);
+                run(checked, format);
             }
             return ExitCode.OK;
         } catch (ConfigException e) {
@@ -101,6 +103,17 @@ public final class ServerVerb extends Verb {
                     "docs/reference/configuration.md has every key; --show-config shows where values come from",
                     e);
         }
+    }
+
+    private LogFormat logFormat() {
+        return LogFormat.of(context.environment())
+                .orElseThrow(() -> new CliException(
+                        ExitCode.USAGE,
+                        "CONFIG",
+                        LogFormat.VARIABLE + " must be text or json; was \""
+                                + context.environment().get(LogFormat.VARIABLE) + "\"",
+                        "correct the variable, or unset it",
+                        null));
     }
 
     private List<String> warningsAboutFiles(NodeConfig config) {
@@ -115,7 +128,7 @@ public final class ServerVerb extends Verb {
         }
     }
 
-    private void run(NodeConfig config) {
+    private void run(NodeConfig config, LogFormat format) {
         long begin = System.nanoTime();
         CompletableFuture<Void> ended = new CompletableFuture<>();
         QuorateServer server = start(config, ended);
@@ -129,11 +142,16 @@ public final class ServerVerb extends Verb {
                 },
                 "quorate-stop");
         Runtime.getRuntime().addShutdownHook(onSignal);
-        terminal()
-                .println("node " + config.nodeId().value() + " of " + config.clusterId() + " is up: clients "
-                        + server.clientAddress() + ", peers port " + server.peerPort() + ", data "
-                        + config.dataDirectory() + ", after " + Durations.format(System.nanoTime() - begin));
-        terminal().flush();
+        String up = "node " + config.nodeId().value() + " of " + config.clusterId() + " is up: clients "
+                + server.clientAddress() + ", peers port " + server.peerPort() + ", data " + config.dataDirectory()
+                + ", after " + Durations.format(System.nanoTime() - begin);
+        if (format == LogFormat.JSON) {
+            // Collectors of logs read the standard output too.
+            LoggerFactory.getLogger(ServerVerb.class).info(up);
+        } else {
+            terminal().println(up);
+            terminal().flush();
+        }
         tidyUp(server);
         try {
             ended.join();

@@ -8,12 +8,13 @@ import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.cluster.ClusterProbe;
-import io.quorate.cli.cluster.ClusterSnapshot;
-import io.quorate.cli.cluster.ClusterSnapshot.GroupView;
-import io.quorate.cli.cluster.ClusterSnapshot.NodeView;
 import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.output.Json;
+import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.grpc.DirectChannels;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
 import io.quorate.v1.AcceptLossRequest;
 import io.quorate.v1.AcceptLossResponse;
 import io.quorate.v1.ClusterServiceGrpc;
@@ -67,9 +68,8 @@ final class AcceptLossVerb extends ClientVerb {
                             "there is no partition " + wanted.topic() + "/" + number,
                             "quorate topic list shows the topics",
                             null));
-            addresses = damaged(cluster, partition).stream()
-                    .map(NodeView::clientAddress)
-                    .toList();
+            addresses =
+                    damaged(cluster, partition).stream().map(probe::addressOf).toList();
         }
         AcceptLossResponse lost = acceptOnOne(
                 addresses,
@@ -103,7 +103,7 @@ final class AcceptLossVerb extends ClientVerb {
                     ExitCode.PRECONDITION,
                     "CHANGE_REFUSED",
                     partition.name() + (partition.hasLeader() ? " is served" : " is not damaged") + ": nothing is lost",
-                    "quorate explain " + partition.name() + " shows its state",
+                    "quorate explain " + TypedCommand.name(partition.name()) + " shows its state",
                     null);
         }
         return partition.quarantined().keySet().stream()

@@ -5,6 +5,7 @@ import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateClient;
 import io.quorate.node.text.ByteSize;
@@ -65,8 +66,8 @@ final class AlterVerb extends ClientVerb {
                             + ByteSize.format(topic.maxBatchBytes()) + ", "
                             + TopicOutput.retention(topic)
                             + TopicOutput.resizing(topic)
-                                    .map(state -> "; " + state + ", and quorate topic describe " + topic.name()
-                                            + " shows how far they are")
+                                    .map(state -> "; " + state + ", and quorate topic describe "
+                                            + TypedCommand.name(topic.name()) + " shows how far they are")
                                     .orElse(""),
                     topic);
         }

@@ -5,6 +5,7 @@ import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
@@ -66,9 +67,9 @@ final class CreateVerb extends ClientVerb {
                 if (partitions > topic.partitions().size()) {
                     terminal()
                             .error(terminal()
-                                    .withCommands(
-                                            "it has fewer than " + partitions + " partitions: quorate topic alter "
-                                                    + name + " --partitions " + partitions + " adds them"));
+                                    .withCommands("it has fewer than " + partitions
+                                            + " partitions: quorate topic alter "
+                                            + TypedCommand.name(name, "--partitions " + partitions) + " adds them"));
                 }
             }
             int count = topic.partitions().size();

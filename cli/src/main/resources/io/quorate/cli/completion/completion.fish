@@ -38,7 +38,7 @@ function __quorate_complete
     set -l place 1
     set -l option
     set -l connection # the options that the command needs to reach the cluster
-    set -l needed --tls --bootstrap --context --ca-file --server-name --cert-file --key-file --user --password-file --token-file
+    set -l needed --forward --tls --bootstrap --context --ca-file --server-name --cert-file --key-file --key-password-file --user --password-file --token-file
     for word in $words[2..]
         if set -q option[1]
             test "$option" = -b; and set option --bootstrap

@@ -27,8 +27,8 @@ _quorate_keep() {
     [[ $value == \~/* ]] && value=$HOME/${value#*/}
     case $1 in
         -b) connection+=("--bootstrap=$value") ;;
-        --tls) connection+=(--tls) ;;
-        --bootstrap | --context | --ca-file | --server-name | --cert-file | --key-file | --user | --password-file | --token-file)
+        --forward | --tls) connection+=("$1") ;;
+        --bootstrap | --context | --ca-file | --server-name | --cert-file | --key-file | --key-password-file | --user | --password-file | --token-file)
             connection+=("$1=$value")
             ;;
     esac
@@ -43,7 +43,7 @@ _quorate_read() {
             _quorate_keep "$option" "$word"
             option=''
         elif [[ $word == -?* ]]; then
-            [[ $word == *=* || $word == --tls ]] && _quorate_keep "${word%%=*}" "${word#*=}"
+            [[ $word == *=* || $word == --forward || $word == --tls ]] && _quorate_keep "${word%%=*}" "${word#*=}"
             _quorate_takes "$word" && option=$word
         elif [[ $place == 0 ]] && _quorate_look_up "$verb $word"; then
             verb="$verb $word"

@@ -47,6 +47,7 @@ class ExitCodeTest {
                 Map.entry("GROUP_NOT_EMPTY", 5),
                 Map.entry("GROUP_CONFLICT", 5),
                 Map.entry("LIMIT_REACHED", 5),
+                Map.entry("INVALID_SESSION", 5),
                 Map.entry("NOT_LEADER", 6),
                 Map.entry("NO_LEADER", 6),
                 Map.entry("LEADERSHIP_LOST", 6),

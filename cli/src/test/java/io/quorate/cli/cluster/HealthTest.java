@@ -5,10 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.cli.cluster.ClusterSnapshot.GroupView;
-import io.quorate.cli.cluster.ClusterSnapshot.NodeView;
-import io.quorate.cli.cluster.ClusterSnapshot.State;
 import io.quorate.cli.output.Json;
+import io.quorate.node.cluster.diagnosis.Builds;
+import io.quorate.node.cluster.diagnosis.ClockText;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.State;
+import io.quorate.node.cluster.diagnosis.Health;
+import io.quorate.node.cluster.diagnosis.SingleCopies;
 import io.quorate.v1.Clock;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Disk;

@@ -66,7 +66,7 @@ class DevTlsTest {
                             .get(1)
                             .getSecurity()
                             .getTlsMode());
-            assertEquals(List.of(), Isolation.set(state, 1));
+            assertEquals(List.of(), Isolation.set(new DevDirectory(home), state, 1));
         }
     }
 

@@ -5,8 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.cli.cluster.Health;
-import io.quorate.cli.explain.Finding.Cause;
+import io.quorate.node.cluster.diagnosis.Evidence;
+import io.quorate.node.cluster.diagnosis.Explanation;
+import io.quorate.node.cluster.diagnosis.Finding;
+import io.quorate.node.cluster.diagnosis.Finding.Cause;
+import io.quorate.node.cluster.diagnosis.Health;
+import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.v1.DiskSpace;
 import io.quorate.v1.EventKind;
 import java.util.List;
@@ -377,12 +381,19 @@ class DiagnosisTest {
         assertEquals(
                 expected.causes(), found.findings().stream().map(Finding::cause).toList(), text);
         assertEquals(expected.how(), how, text);
+        found.findings().forEach(DiagnosisTest::assertCommandsAreMarked);
         assertAll(expected.says().stream()
                 .map(said -> () -> assertTrue(text.contains(said), said + "\nnot in\n" + text)));
         assertAll(found.findings().stream()
                 .filter(finding -> finding.severity() == Finding.Severity.WARNING
                         && finding.cause() != Cause.REGISTRY_WITHOUT_LEADER)
                 .map(finding -> () -> assertTrue(!finding.next().isEmpty(), finding::toString)));
+    }
+
+    /** The console finds the commands of a remedy by their backticks. */
+    static void assertCommandsAreMarked(Finding finding) {
+        String prose = finding.next().replaceAll("`[^`]*`", "");
+        assertTrue(!prose.contains("quorate ") && !prose.contains("`"), finding.next());
     }
 
     private static String text(Explanation explanation) {

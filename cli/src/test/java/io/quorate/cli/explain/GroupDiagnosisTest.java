@@ -2,6 +2,7 @@
 package io.quorate.cli.explain;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.QuorateException;
 import io.quorate.client.consumer.GroupDescription;
@@ -9,6 +10,9 @@ import io.quorate.client.consumer.GroupDescription.Member;
 import io.quorate.client.consumer.GroupPosition;
 import io.quorate.client.consumer.GroupSummary;
 import io.quorate.client.consumer.TopicPartition;
+import io.quorate.node.cluster.diagnosis.Evidence;
+import io.quorate.node.cluster.diagnosis.Explanation;
+import io.quorate.node.cluster.diagnosis.GroupDiagnosis;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -66,9 +70,12 @@ class GroupDiagnosisTest {
                     2,
                     0);
             return causes(GroupDiagnosis.of(
-                    new GroupDescription(summary, all, List.of(position), Optional.empty(), NOW, trouble),
-                    at -> recordsAreOld,
-                    List.of()));
+                            new World().evidence(),
+                            GroupInquiry.toMessage(new GroupDescription(
+                                    summary, all, List.of(position), Optional.empty(), NOW, trouble)),
+                            at -> recordsAreOld,
+                            text -> text)
+                    .get(0));
         }
 
         private OptionalLong told(long value) {
@@ -79,6 +86,7 @@ class GroupDiagnosisTest {
     private final Situation group = new Situation();
 
     private static List<String> causes(Explanation explanation) {
+        explanation.findings().forEach(DiagnosisTest::assertCommandsAreMarked);
         return explanation.findings().stream()
                 .map(finding -> finding.severity() + " " + finding.cause())
                 .toList();
@@ -109,6 +117,16 @@ class GroupDiagnosisTest {
 
         group.recordsAreOld = false;
         assertEquals(List.of(), group.findings());
+    }
+
+    @Test
+    @DisplayName("calls an unknown group unknown, and no outage")
+    void unknownGroup() {
+        Explanation found =
+                GroupDiagnosis.ofUnknown(new World().evidence(), "billing").get(0);
+
+        assertEquals(List.of("WARNING UNKNOWN_GROUP"), causes(found));
+        assertTrue(found.isUnknown());
     }
 
     @Test

@@ -2,6 +2,7 @@
 package io.quorate.cli.explain;
 
 import io.quorate.node.api.GroupApi;
+import io.quorate.node.cluster.diagnosis.Evidence;
 import io.quorate.v1.Clock;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Disk;

@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.deadletter;
+
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.ClientVerb;
+import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.output.Json;
+import io.quorate.cli.output.TextOutput;
+import io.quorate.cli.output.TypedCommand;
+import io.quorate.client.AppendResult;
+import io.quorate.client.Producer;
+import io.quorate.client.ProducerConfig;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
+import io.quorate.client.consumer.Checkpoint;
+import io.quorate.client.consumer.ConsumedRecord;
+import io.quorate.client.consumer.ConsumerConfig;
+import io.quorate.client.consumer.ConsumerConfig.CommitMode;
+import io.quorate.client.consumer.DeadLetter;
+import io.quorate.client.consumer.Gap;
+import io.quorate.client.consumer.GroupConsumer;
+import io.quorate.client.consumer.GroupPosition;
+import io.quorate.client.consumer.TopicPartition;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** Reads the letters as a member of a group, so that two commands at once share them. */
+@Command(
+        name = "resend",
+        header = "Append dead letters to the partitions from which they came.",
+        description = {
+            "The group dead-letters.TOPIC notes which letters were sent back, so the next run sends only new ones.",
+            "Every group that reads the origin gets each record again, as a new one with the header "
+                    + DeadLetter.RESENT_FOR + "."
+        })
+final class DeadLettersResendVerb extends ClientVerb {
+    /** A day less than an unused group is kept, which leaves room for a wrong clock. */
+    private static final Duration REMEMBERED = Duration.ofDays(6);
+
+    private static final Duration POLL = Duration.ofMillis(50);
+
+    /** Three times the session of a command that was killed. */
+    private static final Duration OTHERS_LIMIT =
+            ConsumerConfig.DEFAULT.sessionTimeout().multipliedBy(3);
+
+    private record Sent(ConsumedRecord letter, TopicPartition to, CompletableFuture<AppendResult> result) {}
+
+    @SuppressWarnings("NullAway.Init") // picocli requires a value
+    @Parameters(index = "0", paramLabel = "TOPIC", description = "The dead-letter topic.")
+    private String topic;
+
+    @Mixin
+    private final TextOutput output = new TextOutput();
+
+    /** Closed with their client. */
+    private final Map<TopicPartition, Producer> producers = new HashMap<>();
+    /** All for one partition, whose producer stops at a failure. So no letter behind a refused one is appended. */
+    private final Queue<Sent> underWay = new ArrayDeque<>();
+
+    private final Map<String, Long> countsByTopic = new TreeMap<>();
+    /** The place before which all letters of the present poll are sent back. */
+    private Optional<Checkpoint> done = Optional.empty();
+
+    private long others;
+
+    /** When this command began to wait for another one. */
+    private OptionalLong waitingSinceNanos = OptionalLong.empty();
+
+    DeadLettersResendVerb(CliContext context) {
+        super(context);
+    }
+
+    @Override
+    public Integer call() {
+        try (QuorateClient client = connectToDestroy()) {
+            Backlog backlog = Backlog.of(client.groups(), topic);
+            backlog.checkHasLetters(client, timeout());
+            backlog.checkRemembered(
+                    client.groups(), Instant.now().minus(REMEMBERED).truncatedTo(ChronoUnit.SECONDS));
+            try {
+                resend(client, backlog);
+            } catch (CliException | QuorateException e) {
+                if (!countsByTopic.isEmpty()) {
+                    report();
+                }
+                throw e;
+            }
+        }
+        report();
+        return ExitCode.OK;
+    }
+
+    private void resend(QuorateClient client, Backlog backlog) {
+        // Later letters are left for the next run: they may be these very records, which have failed again.
+        Map<TopicPartition, Long> ends = new HashMap<>();
+        for (GroupPosition at : backlog.positions()) {
+            ends.put(at.partition(), at.highWatermark().orElseThrow());
+        }
+        ConsumerConfig config =
+                ConsumerConfig.DEFAULT.withCommitMode(CommitMode.MANUAL).withGapHandler(gap -> onGap(backlog, gap));
+        try (GroupConsumer member = client.consumer(Backlog.groupOf(topic), topic, config)) {
+            while (!member.isCaughtUp() || waitsForOthers(client, member, ends)) {
+                List<ConsumedRecord> letters = member.poll(POLL).stream()
+                        .filter(record -> record.offset() < ends.getOrDefault(record.partition(), 0L))
+                        .toList();
+                try {
+                    letters.forEach(letter -> send(client, backlog, letter));
+                    awaitSent(backlog);
+                } finally {
+                    done.ifPresent(place -> member.commit(List.of(place)));
+                    done = Optional.empty();
+                }
+                member.progress().values().forEach(progress -> progress.trouble()
+                        .ifPresent(error -> {
+                            throw error;
+                        }));
+            }
+        }
+    }
+
+    /** Whether another member has letters left. It may be a command that was killed, whose partitions move here. */
+    private boolean waitsForOthers(QuorateClient client, GroupConsumer member, Map<TopicPartition, Long> ends) {
+        Set<TopicPartition> own = member.assignment();
+        if (own.containsAll(ends.keySet())
+                || Backlog.of(client.groups(), topic).positions().stream()
+                        .filter(at -> !own.contains(at.partition()))
+                        .allMatch(at -> Backlog.startOf(at) >= ends.getOrDefault(at.partition(), 0L))) {
+            return false;
+        }
+        if (waitingSinceNanos.isEmpty()) {
+            waitingSinceNanos = OptionalLong.of(System.nanoTime());
+            terminal().error("waiting for another resend, which has some of the letters");
+        } else if (System.nanoTime() - waitingSinceNanos.getAsLong() > OTHERS_LIMIT.toNanos()) {
+            throw new CliException(
+                    ExitCode.UNAVAILABLE,
+                    "DEADLINE_EXCEEDED",
+                    "another resend still has letters of '" + topic + "' after " + OTHERS_LIMIT.toSeconds() + " s",
+                    "quorate group describe " + TypedCommand.name(Backlog.groupOf(topic)) + " shows how far it is",
+                    null);
+        }
+        return true;
+    }
+
+    private void onGap(Backlog backlog, Gap gap) {
+        if (!(gap instanceof Gap.Trimmed)) {
+            throw CliException.failed("GAP", gap.describe(), goOn(backlog, gap.partition(), gap.nextOffset()));
+        }
+        terminal().error(gap.describe());
+    }
+
+    private static String goOn(Backlog backlog, TopicPartition partition, long offset) {
+        return backlog.reset(partition + "@" + offset, "") + " lets the next run go on behind that";
+    }
+
+    private void send(QuorateClient client, Backlog backlog, ConsumedRecord record) {
+        Optional<DeadLetter> letter = DeadLetter.from(record.received());
+        Sent first = underWay.peek();
+        if (first != null && !letter.map(DeadLetter::origin).equals(Optional.of(first.to()))) {
+            awaitSent(backlog);
+        }
+        if (letter.isEmpty()) {
+            others++;
+            done = Optional.of(record.checkpoint());
+            return;
+        }
+        TopicPartition to = letter.get().origin();
+        try {
+            Producer producer = producers.computeIfAbsent(
+                    to,
+                    origin -> client.producer(
+                            origin.topic(),
+                            ProducerConfig.DEFAULT
+                                    .withPartition(origin.partition())
+                                    .withStopAtFailure(true)));
+            underWay.add(new Sent(record, to, producer.send(letter.get().toResend())));
+        } catch (QuorateException e) {
+            throw refused(backlog, record, e);
+        }
+    }
+
+    private void awaitSent(Backlog backlog) {
+        for (Sent sent = underWay.poll(); sent != null; sent = underWay.poll()) {
+            try {
+                sent.result().join();
+            } catch (CompletionException e) {
+                throw e.getCause() instanceof QuorateException cause ? refused(backlog, sent.letter(), cause) : e;
+            }
+            countsByTopic.merge(sent.to().topic(), 1L, Long::sum);
+            done = Optional.of(sent.letter().checkpoint());
+        }
+    }
+
+    private static CliException refused(Backlog backlog, ConsumedRecord letter, QuorateException cause) {
+        return CliException.of(cause, "letter " + letter.partition() + "@" + letter.offset())
+                .withAdvice("the next run begins with this letter; "
+                        + goOn(backlog, letter.partition(), letter.offset() + 1));
+    }
+
+    private void report() {
+        if (output.isJson()) {
+            terminal().println(Json.write(Json.object("resent", countsByTopic, "leftOut", others)));
+            return;
+        }
+        countsByTopic.forEach((origin, count) ->
+                terminal().println("sent " + count + (count == 1 ? " letter" : " letters") + " back to " + origin));
+        if (countsByTopic.isEmpty()) {
+            terminal().println("no letters to send back");
+        }
+        if (others > 0) {
+            terminal().error(Backlog.leftOut(topic, others, !countsByTopic.isEmpty()));
+        }
+    }
+}

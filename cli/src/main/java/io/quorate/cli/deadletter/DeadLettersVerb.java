@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.deadletter;
+
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.Verb;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+@Command(
+        name = "dead-letters",
+        header = "Show the records that consumers have given up, and send them back.",
+        synopsisSubcommandLabel = "VERB")
+public final class DeadLettersVerb extends Verb {
+    private DeadLettersVerb(CliContext context) {
+        super(context);
+    }
+
+    public static CommandLine create(CliContext context) {
+        return new CommandLine(new DeadLettersVerb(context))
+                .addSubcommand(new DeadLettersListVerb(context))
+                .addSubcommand(new DeadLettersResendVerb(context));
+    }
+
+    @Override
+    public Integer call() {
+        throw CliException.usage("no verb given", "quorate dead-letters --help lists them");
+    }
+}

@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.input;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.data.KeySeparator;
+import io.quorate.client.LogRecord;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.Charset;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of {@code append} that say how its input becomes records. */
+public final class InputOptions {
+    private static final int MAX_LINE_CHARS = 16 << 20;
+
+    enum Format {
+        LINES,
+        TEXT,
+        CSV,
+        OBJECTS,
+        JSON
+    }
+
+    @Option(
+            names = "--input",
+            paramLabel = "FORMAT",
+            description = {
+                "lines: the bytes between newlines. text: lines in any encoding, perhaps in gzip. csv: each row, as a JSON object."
+                        + " objects: each object of JSON lines, an array or indented JSON. json: the output of read -o json.",
+                "Default: lines; with --key-field, csv or objects, as the input shows."
+            })
+    private @Nullable Format format;
+
+    @Option(names = "--key", paramLabel = "KEY", description = "The key of all records.")
+    private @Nullable String key;
+
+    @Option(
+            names = "--key-field",
+            paramLabel = "NAME",
+            description = "The column of CSV, or the field of JSON such as customer.id, that has the key.")
+    private @Nullable String keyField;
+
+    @Option(names = "--allow-missing-key", description = "With --key-field: a record that lacks it gets no key.")
+    private boolean allowMissingKey;
+
+    @Option(
+            names = {"-k", "--key-separator"},
+            paramLabel = "SEP",
+            description =
+                    "The text before the first SEP in a line is the key. A line without SEP has no key. \\t is a tab,"
+                            + " \\xHH any byte.")
+    private @Nullable String keySeparator;
+
+    @Option(
+            names = {"-H", "--header"},
+            paramLabel = "NAME=VALUE",
+            description = "A header for all records. May be repeated.")
+    private List<String> headers = List.of();
+
+    @Option(
+            names = "--encoding",
+            paramLabel = "NAME",
+            description = "Of input without a byte order mark, such as windows-1252. Default: UTF-8.")
+    private @Nullable Charset encoding;
+
+    @Option(
+            names = "--separator",
+            paramLabel = "CHARACTER",
+            description = "Of CSV. Default: comma, semicolon, tab or |, as the header shows.")
+    private @Nullable String separator;
+
+    @Option(
+            names = "--skip-lines",
+            paramLabel = "N",
+            description = "Pass over the first lines of each text, CSV or JSON file.")
+    private int skipLines;
+
+    @Option(
+            names = "--stream",
+            description =
+                    "Append text or JSON as it comes, for a pipe that does not end. Otherwise all of it is checked first.")
+    private boolean stream;
+
+    private @Nullable KeySeparator splitter;
+    private List<LogRecord.Header> fixedHeaders = List.of();
+
+    /** Refuses options that contradict each other. Call it before the other methods. */
+    public void prepare() {
+        require(
+                Stream.of(key, keyField, keySeparator).filter(Objects::nonNull).count() <= 1,
+                "--key, --key-field and --key-separator each give the key",
+                "use one of them");
+        require(!"".equals(key), "--key is empty", "leave it out for records without a key");
+        require(keyField == null || !keyField.isBlank(), "--key-field is empty", "name a column or field");
+        require(keyField == null || !hasLines(), "--key-field needs CSV or JSON objects", "leave out --input");
+        require(keySeparator == null || hasLines(), "--key-separator needs lines", "use --key-field");
+        require(
+                format != Format.JSON || (key == null && keyField == null),
+                "with --input json, records keep their keys",
+                "for JSON of your own, leave out --input, or use --input objects");
+        require(
+                !allowMissingKey || keyField != null,
+                "--allow-missing-key needs --key-field",
+                "name a column or field");
+        require(
+                separator == null || format == Format.CSV || (format == null && keyField != null),
+                "--separator is for CSV",
+                "add --input csv or --key-field");
+        require(
+                separator == null || separator.matches("\\\\t|[^\"\\r\\n\\x{10000}-\\x{10ffff}]"),
+                "--separator is not one character",
+                "for example --separator ';' or --separator '\\t'");
+        require(skipLines >= 0, "--skip-lines is negative", "0 passes over no line");
+        require(
+                !isBytes() || (encoding == null && skipLines == 0),
+                "--encoding and --skip-lines are not for bytes",
+                "add --input text");
+        splitter = keySeparator == null ? null : new KeySeparator(keySeparator);
+        fixedHeaders = headers.stream().map(InputOptions::header).toList();
+    }
+
+    private static LogRecord.Header header(String text) {
+        int at = text.indexOf('=');
+        require(at > 0, "--header \"" + text + "\" is not NAME=VALUE", "for example --header source=shop");
+        return new LogRecord.Header(
+                text.substring(0, at), text.substring(at + 1).getBytes(UTF_8));
+    }
+
+    private static void require(boolean holds, String problem, String cure) {
+        if (!holds) {
+            throw CliException.usage(problem, cure);
+        }
+    }
+
+    /** Whether each line is a record. */
+    public boolean hasLines() {
+        return format == null ? keyField == null : format == Format.LINES || format == Format.TEXT;
+    }
+
+    /** Whether the bytes between newlines are the records. No such input is malformed. */
+    public boolean isBytes() {
+        return format == null ? keyField == null && encoding == null : format == Format.LINES;
+    }
+
+    public boolean namesFormat() {
+        return format != null;
+    }
+
+    public boolean isCopy() {
+        return format == Format.JSON;
+    }
+
+    public boolean isStream() {
+        return stream;
+    }
+
+    public Optional<KeySeparator> keySeparator() {
+        return Optional.ofNullable(splitter);
+    }
+
+    public LogRecord recordOf(byte[] line) {
+        return splitter == null ? LogRecord.of(line) : splitter.split(line);
+    }
+
+    /** Adds the key and the headers that all records get. */
+    @SuppressWarnings("NullAway") // the class file of LogRecord does not say that a value may be null
+    public InputRecord complete(InputRecord read) {
+        if (key == null && fixedHeaders.isEmpty()) {
+            return read;
+        }
+        LogRecord record = read.record();
+        return new InputRecord(
+                new LogRecord(
+                        key == null ? record.key() : Optional.of(key.getBytes(UTF_8)),
+                        record.value(),
+                        Stream.concat(record.headers().stream(), fixedHeaders.stream())
+                                .toList(),
+                        record.timestampMillis()),
+                read.partition(),
+                read.line());
+    }
+
+    /**
+     * Begins to read a file that is more than {@linkplain #isBytes bytes}.
+     *
+     * @param remarks gets sentences that follow the file's name
+     */
+    public RecordSource open(InputStream file, Consumer<String> remarks) throws IOException {
+        TextInput in = TextInput.open(file, encoding == null ? UTF_8 : encoding);
+        if (encoding == null) {
+            in.refuseZerosAtLineEnds();
+        }
+        while (in.line() <= skipLines && in.peek() >= 0) {
+            if (in.read() == '\r' && in.peek() == '\n') {
+                in.read();
+            }
+        }
+        if (hasLines()) {
+            return () -> {
+                long number = in.line();
+                String line = in.readLine(MAX_LINE_CHARS);
+                return line == null ? null : new InputRecord(recordOf(line.getBytes(UTF_8)), number);
+            };
+        }
+        if (in.arrived().startsWith("```")) {
+            throw new BadInputException(in.line(), "is a code fence of Markdown", "remove it, and the one at the end");
+        }
+        KeyField field = keyField == null ? null : new KeyField(keyField, allowMissingKey);
+        if (format == Format.JSON) {
+            return new CopiedRecords(in);
+        }
+        if (format == Format.OBJECTS || (format == null && separator == null && beginsLikeJson(in))) {
+            return new ObjectRecords(in, field);
+        }
+        require(
+                !stream,
+                "--stream is not for CSV, whose header is found by looking ahead",
+                "leave it out; for JSON, add --input objects");
+        return CsvRecords.open(
+                in, separator == null ? null : separator.replace("\\t", "\t").charAt(0), field, remarks);
+    }
+
+    /** Passes over empty lines. It leaves tabs, which may be separators of CSV. */
+    private static boolean beginsLikeJson(TextInput in) throws IOException {
+        while (in.peek() == '\r' || in.peek() == '\n' || in.peek() == ' ') {
+            in.read();
+        }
+        return Stream.of("{", "[", "//").anyMatch(in.arrived().stripLeading()::startsWith);
+    }
+}

@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.input;
+
+import io.quorate.wire.text.GzipInput;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.io.Reader;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.Charset;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CoderResult;
+import java.util.HexFormat;
+import java.util.zip.ZipException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The characters of a file, which may be compressed with gzip. It drops a byte order mark, and counts lines. Bytes that
+ * are invalid in the encoding are refused with their line, never replaced.
+ */
+final class TextInput extends Reader {
+    static final char BYTE_ORDER_MARK = '\uFEFF';
+    private static final int BUFFER = 64 << 10;
+
+    private final InputStream in;
+    private final CharsetDecoder decoder;
+    private final ByteBuffer bytes = ByteBuffer.allocate(BUFFER).flip();
+    private final CharBuffer chars = CharBuffer.allocate(BUFFER).flip();
+    private boolean atEnd;
+    private long line = 1;
+    private boolean afterCarriageReturn;
+
+    private TextInput(InputStream in, Charset charset) {
+        this.in = in;
+        this.decoder = charset.newDecoder();
+    }
+
+    /** @param assumed the encoding, unless the file itself names one */
+    static TextInput open(InputStream file, Charset assumed) throws IOException {
+        PushbackInputStream in = new PushbackInputStream(file, Signature.BYTES);
+        if (signatureOf(in).isGzip()) {
+            try {
+                in = new PushbackInputStream(new GzipInput(in), Signature.BYTES);
+                signatureOf(in);
+            } catch (EOFException | ZipException e) {
+                throw damaged(1, e);
+            }
+        }
+        Signature signature = signatureOf(in);
+        signature.refuseContainer();
+        TextInput text = new TextInput(in, signature.charset().orElse(assumed));
+        if (text.peek() == BYTE_ORDER_MARK) {
+            text.chars.get();
+        }
+        return text;
+    }
+
+    private static Signature signatureOf(PushbackInputStream in) throws IOException {
+        byte[] start = in.readNBytes(Signature.BYTES);
+        in.unread(start);
+        return new Signature(start);
+    }
+
+    private static BadInputException damaged(long line, IOException cause) {
+        return new BadInputException(
+                line,
+                "cannot be unpacked: the gzip file is "
+                        + (cause instanceof EOFException ? "cut off" : "damaged (" + cause.getMessage() + ")"),
+                "fetch the file again");
+    }
+
+    /** Cyrillic or Greek text in UTF-16 is also valid UTF-8. Without a byte order mark, only its line ends show it. */
+    void refuseZerosAtLineEnds() throws IOException {
+        String start = arrived();
+        String rest = start.replace("\n\0", "").replace("\0\n", "");
+        if (rest.length() < start.length() && rest.indexOf('\n') < 0) {
+            throw new BadInputException(
+                    1,
+                    "ends with a zero byte, as lines of UTF-16 without a byte order mark do",
+                    "name the encoding: --encoding UTF-16LE, UTF-16BE, or UTF-8 to keep the zeros");
+        }
+    }
+
+    /** The line of the next character. CR, LF and CRLF end a line. */
+    long line() {
+        return line;
+    }
+
+    /** The next character, which stays unread; -1 at the end. */
+    int peek() throws IOException {
+        return chars.hasRemaining() || decodeMore() ? chars.get(chars.position()) : -1;
+    }
+
+    /** The unread characters that have arrived so far: at least one, unless the input has ended. */
+    String arrived() throws IOException {
+        return peek() < 0 ? "" : chars.toString();
+    }
+
+    @Override
+    public int read() throws IOException {
+        return peek() < 0 ? -1 : take();
+    }
+
+    @Override
+    public int read(char[] into, int offset, int length) throws IOException {
+        if (peek() < 0) {
+            return -1;
+        }
+        int count = Math.min(length, chars.remaining());
+        for (int i = 0; i < count; i++) {
+            into[offset + i] = take();
+        }
+        return count;
+    }
+
+    private char take() {
+        char next = chars.get();
+        if (next == '\r' || (next == '\n' && !afterCarriageReturn)) {
+            line++;
+        }
+        afterCarriageReturn = next == '\r';
+        return next;
+    }
+
+    /** The next line without its end; null at the end of the input. */
+    @Nullable
+    String readLine(int maxChars) throws IOException {
+        if (afterCarriageReturn && peek() == '\n') {
+            take();
+        }
+        if (peek() < 0) {
+            return null;
+        }
+        StringBuilder text = new StringBuilder();
+        for (int next = read(); next >= 0 && next != '\r' && next != '\n'; next = read()) {
+            if (text.length() == maxChars) {
+                throw new BadInputException(line, "is longer than " + maxChars + " characters", "is this a text file?");
+            }
+            text.append((char) next);
+        }
+        return text.toString();
+    }
+
+    /** Invalid bytes are refused only when all characters before them are read, so that the line is theirs. */
+    private boolean decodeMore() throws IOException {
+        while (true) {
+            CoderResult result = decoder.decode(bytes, chars.clear(), atEnd);
+            if (chars.flip().hasRemaining()) {
+                return true;
+            }
+            if (result.isError()) {
+                throw new BadInputException(
+                        line,
+                        "is not " + decoder.charset() + ": it has the byte 0x"
+                                + HexFormat.of().toHexDigits(bytes.get(bytes.position())),
+                        "name the file's encoding, such as --encoding windows-1252 or --encoding Shift_JIS, or save it as UTF-8");
+            }
+            if (atEnd) {
+                return false;
+            }
+            readMore();
+        }
+    }
+
+    private void readMore() throws IOException {
+        bytes.compact();
+        try {
+            int count = in.read(bytes.array(), bytes.position(), bytes.remaining());
+            atEnd = count < 0;
+            bytes.position(bytes.position() + Math.max(0, count)).flip();
+        } catch (EOFException | ZipException e) {
+            throw damaged(line, e);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        in.close();
+    }
+}

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.nodes;
+
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.ExitCode;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.v1.AddNode;
+import io.quorate.v1.ChangeClusterRequest;
+import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.Node;
+import io.quorate.v1.NodeStanding;
+import io.quorate.v1.NodeState;
+import io.quorate.v1.Rebalance;
+import io.quorate.v1.RemoveNode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "resize",
+        header = "Grow or shrink the cluster to a number of nodes, and rebalance it.",
+        description = {
+            "New nodes get the next ids; start them with node.join=true. The nodes with the highest ids are removed.",
+            "It waits until all is done. If it is interrupted, run it again."
+        })
+public final class ClusterResizeVerb extends MaintenanceVerb {
+    @Parameters(paramLabel = "COUNT", description = "The number of nodes.")
+    private int count;
+
+    @Option(
+            names = "--peer",
+            paramLabel = "HOST:PORT",
+            description = "The address of a new node for its peers, with {id} for its id.")
+    private @Nullable String peer;
+
+    @Option(names = "--dry-run", description = "Only print which nodes would be added or removed.")
+    private boolean dryRun;
+
+    @SuppressWarnings("NullAway.Init") // picocli sets the default
+    @Option(
+            names = "--wait",
+            paramLabel = "DURATION",
+            defaultValue = "1h",
+            description = "How long each step may take. Default: ${DEFAULT-VALUE}.")
+    private Duration wait;
+
+    @Mixin
+    private ChangeOutput output = new ChangeOutput();
+
+    public ClusterResizeVerb(CliContext context) {
+        super(context);
+    }
+
+    @Override
+    public Integer call() {
+        ResizePlan.checkCount(count);
+        try (ClusterCalls cluster = calls()) {
+            ResizePlan plan = ResizePlan.of(cluster.describe(), count, Optional.ofNullable(peer));
+            if (dryRun) {
+                output.print(terminal(), sentences(plan));
+                return ExitCode.OK;
+            }
+            try {
+                carryOut(cluster, plan);
+            } catch (CliException e) {
+                throw e.exitCode() == ExitCode.UNAVAILABLE ? e.withAdvice("repeat the command to go on") : e;
+            }
+            output.print(terminal(), "the cluster has the nodes " + plan.staying() + ", and is balanced");
+        }
+        return ExitCode.OK;
+    }
+
+    private static List<String> sentences(ResizePlan plan) {
+        List<String> lines = new ArrayList<>();
+        plan.added().forEach((node, address) -> lines.add("would add node " + node + " at " + address));
+        plan.removed().forEach(node -> lines.add("would remove node " + node));
+        lines.add("would rebalance over the nodes " + plan.staying());
+        return lines;
+    }
+
+    private void carryOut(ClusterCalls cluster, ResizePlan plan) {
+        plan.added().forEach((node, address) -> {
+            // An earlier resize may have begun to remove a node with this id.
+            await(() -> whyNotGone(cluster.describe(), node));
+            terminal()
+                    .error(cluster.change(ChangeClusterRequest.newBuilder()
+                                    .setAddNode(
+                                            AddNode.newBuilder().setNodeId(node).setPeerAddress(address)))
+                            .getMessage());
+        });
+        for (int node : plan.removed()) {
+            // A smaller cluster spares fewer nodes, so one that is down could cost the majority.
+            await(() -> whyNotAllUp(cluster.describe(), plan.staying()));
+            cluster.change(ChangeClusterRequest.newBuilder()
+                    .setRemoveNode(RemoveNode.newBuilder().setNodeId(node)));
+            step("node " + node + " is removed, and can be stopped", () -> whyNotGone(cluster.describe(), node));
+        }
+        step("all nodes are members", () -> {
+            DescribeClusterResponse view = cluster.describe();
+            return whyNotAllUp(view, plan.staying()).or(() -> view.getNodesList().stream()
+                    .filter(node -> node.getStanding() == NodeStanding.NODE_STANDING_LEAVING)
+                    .findFirst()
+                    .flatMap(node -> whyNotGone(view, node.getNodeId())));
+        });
+        // A new metadata leader forgets the planned moves, so the plan is made again until it is empty.
+        step("replicas and leaders are spread", () -> whyMoving(cluster.describe())
+                .or(() -> rebalance(cluster)));
+    }
+
+    private String await(Supplier<Optional<String>> obstacle) {
+        Patience patience = new Patience(wait);
+        patience.await(obstacle, terminal()::error);
+        return patience.elapsed();
+    }
+
+    private void step(String outcome, Supplier<Optional<String>> obstacle) {
+        terminal().error(outcome + " (" + await(obstacle) + ")");
+    }
+
+    private static Optional<String> whyNotGone(DescribeClusterResponse view, int id) {
+        return view.getNodesList().stream()
+                .filter(node -> node.getNodeId() == id && node.getStanding() == NodeStanding.NODE_STANDING_LEAVING)
+                .findFirst()
+                .map(node -> "node " + id + " is still leaving");
+    }
+
+    private static Optional<String> whyNotAllUp(DescribeClusterResponse view, List<Integer> staying) {
+        return staying.stream()
+                .flatMap(id -> view.getNodesList().stream()
+                        .filter(node -> node.getNodeId() == id)
+                        .findFirst()
+                        .map(node -> whyNotUp(view, node))
+                        .orElse(Optional.of("another command has removed node " + id))
+                        .stream())
+                .findFirst();
+    }
+
+    private static Optional<String> whyNotUp(DescribeClusterResponse view, Node node) {
+        String name = "node " + node.getNodeId();
+        if (node.getStanding() == NodeStanding.NODE_STANDING_ADDED) {
+            return Optional.of(name + " has not joined; start it with node.join on an empty directory");
+        }
+        boolean takesPart = node.getState() == NodeState.NODE_STATE_UP
+                && node.getStanding() == NodeStanding.NODE_STANDING_ACTIVE
+                && view.getMetadata().getVotersList().contains(node.getNodeId());
+        return takesPart ? Optional.empty() : Optional.of(name + " takes no part; quorate cluster status says why");
+    }
+
+    private static Optional<String> whyMoving(DescribeClusterResponse view) {
+        return ClusterSnapshot.topicsIn(view).stream()
+                .flatMap(topic -> topic.getPartitionsList().stream()
+                        .filter(partition -> partition.getJoiningCount() + partition.getLeavingCount() > 0)
+                        .map(partition -> topic.getName() + "/" + partition.getPartition() + " is still moving"))
+                .findFirst();
+    }
+
+    private static Optional<String> rebalance(ClusterCalls cluster) {
+        int moves = cluster.change(ChangeClusterRequest.newBuilder().setRebalance(Rebalance.getDefaultInstance()))
+                .getMovesCount();
+        return moves == 0 ? whyMoving(cluster.describe()) : Optional.of(moves + " partitions have yet to move");
+    }
+}

@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.read;
+
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.output.Terminal;
+import io.quorate.cli.output.TypedCommand;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
+import io.quorate.client.consumer.ConsumedRecord;
+import io.quorate.client.consumer.ConsumerConfig;
+import io.quorate.client.consumer.GroupConsumer;
+import io.quorate.client.consumer.Progress;
+import io.quorate.client.consumer.TopicPartition;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Prints a topic as a member of a consumer group. A record is committed only after the operating system has taken its
+ * line. So a failed write or a kill can repeat lines in the next run, but cannot skip one.
+ */
+final class GroupReader {
+    private static final Duration POLL = Duration.ofMillis(100);
+    /** After this long without partitions, the user is told why nothing is printed. */
+    private static final Duration NOTICE_AFTER = Duration.ofSeconds(3);
+    /** How long a signal waits for the write in progress. A full pipe may block it for ever. */
+    private static final long LAST_WRITE_SECONDS = 2;
+
+    private final Terminal terminal;
+    private final RecordPrinter printer;
+    private final boolean follow;
+    private final Duration timeout;
+    private final WrittenOffsets written;
+    private final CountDownLatch printingEnded = new CountDownLatch(1);
+    /** The first end that each partition reported. A read without follow ends there, even if writers go on. */
+    private final Map<TopicPartition, Long> ends = new HashMap<>();
+
+    private final Outages outages;
+    private long recordsLeft;
+    private boolean toldOfWaiting;
+    private boolean hasLeft;
+    private volatile boolean signalled;
+
+    /** @param limit the most records to print; 0: no limit */
+    GroupReader(Terminal terminal, RecordPrinter printer, long limit, boolean follow, Duration timeout) {
+        this.terminal = terminal;
+        this.printer = printer;
+        this.recordsLeft = limit == 0 ? Long.MAX_VALUE : limit;
+        this.follow = follow;
+        this.timeout = timeout;
+        this.outages = new Outages(terminal, timeout);
+        this.written = new WrittenOffsets(terminal);
+    }
+
+    void read(QuorateClient client, String group, String topic, ConsumerConfig config) {
+        GroupConsumer member = client.consumer(
+                group,
+                topic,
+                config.withCommitMode(ConsumerConfig.CommitMode.MANUAL)
+                        .withListener(written)
+                        .withGapHandler(written));
+        written.commitAs(member);
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> onSignal(member), "quorate-leave"));
+        try {
+            printAll(client, member, group);
+        } finally {
+            printingEnded.countDown();
+            leave(member);
+        }
+    }
+
+    private void printAll(QuorateClient client, GroupConsumer member, String group) {
+        long lastRecordNanos = System.nanoTime();
+        while (recordsLeft > 0 && !signalled && (follow || !isAtEnd(member))) {
+            List<ConsumedRecord> records = member.poll(POLL);
+            if (records.isEmpty()) {
+                onIdle(client, member, group, Duration.ofNanos(System.nanoTime() - lastRecordNanos));
+            } else {
+                print(records.subList(0, (int) Math.min(recordsLeft, records.size())));
+                lastRecordNanos = System.nanoTime();
+            }
+            written.commitIfDue();
+        }
+        if (!signalled && member.assignment().isEmpty()) {
+            tellOfWaiting(group);
+        }
+    }
+
+    /** Prints records of one partition. */
+    private void print(List<ConsumedRecord> records) {
+        records.forEach(record -> printer.print(record.received()));
+        terminal.flush();
+        written.add(records.get(records.size() - 1).checkpoint());
+        recordsLeft -= records.size();
+    }
+
+    private boolean isAtEnd(GroupConsumer member) {
+        Map<TopicPartition, Progress> all = member.progress();
+        all.forEach(
+                (partition, progress) -> progress.highWatermark().ifPresent(end -> ends.putIfAbsent(partition, end)));
+        return all.isEmpty()
+                ? member.isCaughtUp()
+                : all.entrySet().stream()
+                        .allMatch(at ->
+                                at.getValue().position().orElse(-1) >= ends.getOrDefault(at.getKey(), Long.MAX_VALUE));
+    }
+
+    private void onIdle(QuorateClient client, GroupConsumer member, String group, Duration idle) {
+        if (idle.compareTo(NOTICE_AFTER) > 0 && member.assignment().isEmpty()) {
+            tellOfWaiting(group);
+        }
+        if (follow) {
+            outages.observe(member.progress().values().stream()
+                    .flatMap(progress -> progress.trouble().stream())
+                    .findFirst());
+        } else if (idle.compareTo(timeout) > 0) {
+            // The consumer would try for ever, but a script waits for this command to end.
+            for (Progress progress : member.progress().values()) {
+                if (progress.trouble().isPresent()) {
+                    throw progress.trouble().get();
+                }
+            }
+            if (member.assignment().stream()
+                    .allMatch(each -> member.fencingToken(each).isEmpty())) {
+                // A member that may read nothing meets no trouble. This call fails if the coordinator is gone.
+                client.groups().describe(group);
+            }
+        }
+    }
+
+    private void tellOfWaiting(String group) {
+        if (!toldOfWaiting) {
+            toldOfWaiting = true;
+            terminal.error(terminal.withCommands("this member has no partition; quorate group describe "
+                    + TypedCommand.name(group) + " shows the owners"));
+        }
+    }
+
+    /** Runs at SIGINT and SIGTERM. The process ends when this method returns. */
+    private void onSignal(GroupConsumer member) {
+        signalled = true;
+        try {
+            if (!printingEnded.await(LAST_WRITE_SECONDS, TimeUnit.SECONDS)) {
+                terminal.error("the last lines are not written completely; the next run prints them again");
+            }
+            leave(member);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (CliException | QuorateException e) {
+            terminal.error(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Commits and frees the partitions, once. A second caller waits for the first. */
+    private synchronized void leave(GroupConsumer member) {
+        if (!hasLeft) {
+            hasLeft = true;
+            try (member) {
+                written.commitLast();
+            }
+        }
+    }
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.support;
+
+import io.grpc.CallOptions;
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.Pause;
+import io.quorate.cli.bundle.Part;
+import io.quorate.client.ClientConfig;
+import io.quorate.client.grpc.DirectChannels;
+import io.quorate.v1.DescribeClusterResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/** Asks chosen nodes. A question without an answer is no error: it is noted among the things that the bundle lacks. */
+final class NodeCalls implements AutoCloseable {
+    private static final long QUOTA_PAUSE_MILLIS = 100;
+
+    private final DirectChannels channels;
+    private final Duration timeout;
+    private final List<String> missing;
+    private final Map<Integer, String> addresses = new TreeMap<>();
+
+    NodeCalls(
+            ClientConfig config, Map<Integer, DescribeClusterResponse> views, Duration timeout, List<String> missing) {
+        this.channels = new DirectChannels(config);
+        this.timeout = timeout;
+        this.missing = missing;
+        views.forEach((id, view) -> view.getNodesList().stream()
+                .filter(node ->
+                        node.getNodeId() == id && !node.getClientAddress().isEmpty())
+                .forEach(node -> addresses.put(id, channels.addressOf(id, node.getClientAddress()))));
+    }
+
+    Duration timeout() {
+        return timeout;
+    }
+
+    /**
+     * @param what the part of the bundle, such as "the settings of node 2"
+     * @throws CliException if the user lacks the right
+     */
+    <Q, P> Optional<P> ask(int node, String what, MethodDescriptor<Q, P> method, Q request) {
+        String address = addresses.get(node);
+        if (address == null) {
+            return lack(what, "node " + node + " has not answered");
+        }
+        Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        CallOptions options = CallOptions.DEFAULT.withDeadline(deadline).withMaxInboundMessageSize(Part.MAX_BYTES);
+        while (true) {
+            try {
+                return Optional.of(ClientCalls.blockingUnaryCall(channels.to(address), method, options, request));
+            } catch (StatusRuntimeException e) {
+                if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+                    return lack(what, "node " + node + " runs an older release");
+                }
+                CliException refusal = CliException.of(DirectChannels.exception(address, e));
+                if (refusal.reason().equals("PERMISSION_DENIED")) {
+                    throw refusal.withAdvice("a support bundle needs an administrator");
+                }
+                if (!refusal.reason().equals("QUOTA_EXCEEDED")
+                        || deadline.timeRemaining(TimeUnit.MILLISECONDS) <= QUOTA_PAUSE_MILLIS) {
+                    return lack(what, String.valueOf(refusal.getMessage()));
+                }
+                Pause.millis(QUOTA_PAUSE_MILLIS);
+            }
+        }
+    }
+
+    private <P> Optional<P> lack(String what, String why) {
+        missing.add("the bundle lacks " + what + ": " + why);
+        return Optional.empty();
+    }
+
+    @Override
+    public void close() {
+        channels.close();
+    }
+}

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.nodes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.cli.base.CliException;
+import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.NodeStanding;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("A resize")
+class ResizePlanTest {
+    private static final Optional<String> PEER = Optional.of("log-{id}:7500");
+
+    private final DescribeClusterResponse.Builder view = DescribeClusterResponse.newBuilder();
+
+    ResizePlanTest() {
+        List.of(1, 2, 3).forEach(id -> node(id, NodeStanding.NODE_STANDING_ACTIVE, true));
+        view.addTopicsBuilder().setName("orders").setReplicationFactor(3);
+    }
+
+    private void node(int id, NodeStanding standing, boolean votes) {
+        view.addNodesBuilder().setNodeId(id).setStanding(standing).setPeerAddress("log-" + id + ":7500");
+        if (votes) {
+            view.getMetadataBuilder().addVoters(id);
+        }
+    }
+
+    @Test
+    @DisplayName("adds a node that is only configured, and not one that an earlier run has added")
+    void grows() {
+        node(4, NodeStanding.NODE_STANDING_ADDED, false);
+        node(5, NodeStanding.NODE_STANDING_ACTIVE, false);
+
+        assertEquals(
+                Map.of(5, "log-5:7500"), ResizePlan.of(view.build(), 5, PEER).added());
+    }
+
+    @Test
+    @DisplayName("removes the highest ids, and counts a leaving node as gone")
+    void shrinks() {
+        node(4, NodeStanding.NODE_STANDING_ACTIVE, true);
+        node(5, NodeStanding.NODE_STANDING_LEAVING, true);
+
+        ResizePlan plan = ResizePlan.of(view.build(), 3, Optional.empty());
+
+        assertEquals(List.of(4), plan.removed());
+        assertEquals(List.of(1, 2, 3), plan.staying());
+    }
+
+    @Test
+    @DisplayName("is refused as a whole if a topic needs more nodes, or the new nodes have no addresses of their own")
+    void refusals() {
+        assertEquals(
+                "NOT_ENOUGH_NODES",
+                assertThrows(CliException.class, () -> ResizePlan.of(view.build(), 2, PEER))
+                        .reason());
+        for (Optional<String> peer :
+                List.of(Optional.<String>empty(), Optional.of("log:7500"), Optional.of("log-{id}"))) {
+            assertEquals(
+                    "USAGE",
+                    assertThrows(CliException.class, () -> ResizePlan.of(view.build(), 5, peer))
+                            .reason());
+        }
+    }
+}
