@@ -16,8 +16,9 @@ SILENCE_SECONDS = 6
 async def follow(cluster, start):
     request = ReadRequest(**start, follow=True, plain=True, consistency="CONSISTENCY_LINEARIZABLE_ANY_REPLICA")
     while True:
+        node = cluster.nodes[0]
         # With this header, a node without a replica passes the read on.
-        stream = cluster.nodes[0].log.Read(request, metadata=[("quorate-forward", "always")])
+        stream = node.log.Read(request, metadata=[("quorate-forward", "always")])
         try:
             while (response := await asyncio.wait_for(stream.read(), SILENCE_SECONDS)) is not grpc.aio.EOF:
                 if response.batches:
@@ -27,9 +28,9 @@ async def follow(cluster, start):
                 if response.HasField("next_offset"):
                     request.offset = response.next_offset
         except asyncio.TimeoutError:
-            cluster.next_node("the node is silent")
+            cluster.turn_from(node, "the node is silent")
         except grpc.RpcError as error:
-            await cluster.recover(error)
+            await cluster.recover(node, error)
         finally:
             stream.cancel()
 

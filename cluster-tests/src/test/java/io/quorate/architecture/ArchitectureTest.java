@@ -355,20 +355,28 @@ class ArchitectureTest {
     @DisplayName("only its owner names an internal topic; all other code asks the table:")
     Stream<DynamicTest> internalTopics() {
         return Stream.of(
-                onlyOwnerNames("GROUPS", "io.quorate.node.api.GroupApi", "io.quorate.node.cluster.coordinator.."),
+                onlyOwnerNames(
+                        "GROUPS",
+                        "io.quorate.node.api.GroupApi",
+                        "io.quorate.node.cluster.coordinator..",
+                        // These two explain a consumer group by the state of its coordinator's partition.
+                        "io.quorate.node.cluster.diagnosis",
+                        "io.quorate.node.cluster.inspection"),
                 onlyOwnerNames(
                         "AUDIT", "io.quorate.node.cluster.security.AuditEvent", "io.quorate.node.cluster.security.."));
     }
 
     /** @param alias the class that has the topic's name as its field TOPIC */
-    private static DynamicTest onlyOwnerNames(String row, String alias, String owner) {
+    private static DynamicTest onlyOwnerNames(String row, String alias, String... owners) {
         return rule(
                 row,
                 noClasses()
                         .that()
                         .resideInAPackage("io.quorate.node..")
                         .and()
-                        .resideOutsideOfPackages("io.quorate.node.api", owner)
+                        .resideOutsideOfPackage("io.quorate.node.api")
+                        .and()
+                        .resideOutsideOfPackages(owners)
                         .should()
                         .accessField("io.quorate.node.api.InternalTopic", row)
                         .orShould()
@@ -421,13 +429,29 @@ class ArchitectureTest {
                         classes()
                                 .that()
                                 .resideInAnyPackage(
-                                        "io.quorate.client", "io.quorate.client.consumer", "io.quorate.client.security")
+                                        "io.quorate.client",
+                                        "io.quorate.client.codec",
+                                        "io.quorate.client.consumer",
+                                        "io.quorate.client.flow",
+                                        "io.quorate.client.security")
+                                .and()
+                                .doNotHaveSimpleName("ProtobufCodec")
                                 .and(describe("users can name", ArchitectureTest::isPublicToUsers))
                                 .should(showOnlyTypesOf(
                                         "io.quorate.client",
+                                        "io.quorate.client.codec",
                                         "io.quorate.client.consumer",
+                                        "io.quorate.client.flow",
                                         "io.quorate.client.security",
                                         "javax.sql"))),
+                rule(
+                        "OpenTelemetry is optional, so only the two packages for traces use it",
+                        noClasses()
+                                .that()
+                                .resideOutsideOfPackages("io.quorate.client.tracing", "io.quorate.node.server.traces")
+                                .should()
+                                .dependOnClassesThat()
+                                .resideInAnyPackage("io.opentelemetry..", "io.quorate.client.tracing")),
                 rule(
                         "the wire codec knows bytes, not messages",
                         noClasses()

@@ -6,9 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestNode;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -158,15 +161,24 @@ class MetadataTest {
                     3,
                     ApiVersionsResponseData.class);
 
+            // A node that already missed another would be cut off by the kill, and list all nodes for that reason.
+            awaitOffline(client, List.of());
+
             leader.kill();
-            MetadataResponseData response;
-            do {
-                response = client.call(about("orders"), 12, MetadataResponseData.class);
-            } while (only(response).partitions().get(0).offlineReplicas().isEmpty());
+            MetadataResponseData response = awaitOffline(client, List.of(leader.id()));
 
             assertNotEquals(leader.id(), only(response).partitions().get(0).leaderId());
             assertEquals(brokersOf(cluster.nodes()), brokersIn(response));
+            Await.until("the killed node to be dropped", Duration.ofSeconds(10), () -> brokersOf(allBut(leader))
+                    .equals(brokersIn(client.call(about("orders"), 12, MetadataResponseData.class))));
         }
+    }
+
+    private static MetadataResponseData awaitOffline(RawClient client, List<Integer> nodes) {
+        return Await.value("the offline replicas " + nodes, Duration.ofSeconds(10), () -> Optional.of(
+                        client.call(about("orders"), 12, MetadataResponseData.class))
+                .filter(response ->
+                        nodes.equals(only(response).partitions().get(0).offlineReplicas())));
     }
 
     @Test

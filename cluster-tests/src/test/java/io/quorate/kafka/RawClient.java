@@ -3,7 +3,12 @@ package io.quorate.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.client.Tls;
 import io.quorate.node.config.HostPort;
+import io.quorate.testkit.TestNode;
+import io.quorate.wire.tls.CertifiedKey;
+import io.quorate.wire.tls.Pem;
+import io.quorate.wire.tls.Trust;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -11,8 +16,12 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
 import java.util.ArrayDeque;
 import java.util.stream.IntStream;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -42,6 +51,23 @@ public final class RawClient implements AutoCloseable {
             socket.setTcpNoDelay(true);
         } catch (SocketException failure) {
             throw new UncheckedIOException(failure);
+        }
+    }
+
+    public static RawClient withTls(TestNode node, Tls tls) {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(
+                    tls.identity().stream()
+                            .map(files -> CertifiedKey.read(files.certFile(), files.keyFile())
+                                    .keyManager())
+                            .toArray(KeyManager[]::new),
+                    new TrustManager[] {Trust.of(Pem.certificates(tls.caFile().orElseThrow()))},
+                    null);
+            HostPort address = HostPort.parse(node.kafkaAddress());
+            return new RawClient(context.getSocketFactory().createSocket(address.host(), address.port()));
+        } catch (IOException | GeneralSecurityException failure) {
+            throw new IllegalStateException(failure);
         }
     }
 

@@ -9,27 +9,19 @@ import io.quorate.client.TopicReader;
 import io.quorate.client.security.NewUser;
 import io.quorate.client.security.SecurityAdmin;
 import io.quorate.live.Await;
-import io.quorate.node.config.HostPort;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
 import io.quorate.testkit.TestNode;
-import io.quorate.wire.tls.CertifiedKey;
-import io.quorate.wire.tls.Pem;
-import io.quorate.wire.tls.Trust;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
 import org.apache.kafka.clients.admin.Admin;
 
 /** A closed cluster, and the ways into its Kafka port. Its clients talk to a node that does not lead the registry. */
@@ -67,29 +59,12 @@ final class SecuredKafka implements AutoCloseable {
     }
 
     RawClient connectTo(TestNode other) {
-        return connect(other, cluster.clientConfig().tls().orElseThrow());
+        return RawClient.withTls(other, cluster.clientConfig().tls().orElseThrow());
     }
 
     /** Connects with a certificate of the user. */
     RawClient connectAs(String user) {
-        return connect(node, certificateOf(user));
-    }
-
-    private static RawClient connect(TestNode node, Tls tls) {
-        try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(
-                    tls.identity().stream()
-                            .map(files -> CertifiedKey.read(files.certFile(), files.keyFile())
-                                    .keyManager())
-                            .toArray(KeyManager[]::new),
-                    new TrustManager[] {Trust.of(Pem.certificates(tls.caFile().orElseThrow()))},
-                    null);
-            HostPort address = HostPort.parse(node.kafkaAddress());
-            return new RawClient(context.getSocketFactory().createSocket(address.host(), address.port()));
-        } catch (IOException | GeneralSecurityException failure) {
-            throw new IllegalStateException(failure);
-        }
+        return RawClient.withTls(node, certificateOf(user));
     }
 
     /** Returns Kafka's own client with a certificate of the user. */

@@ -180,7 +180,11 @@ public final class LiveCluster implements AutoCloseable {
     }
 
     static LiveCluster startWithHttp(Path directory, int size) {
-        return start(new LiveCluster(directory, Map.of(), QuorateProcess.usualLauncher()), size, true);
+        return startWithHttp(directory, size, Map.of());
+    }
+
+    static LiveCluster startWithHttp(Path directory, int size, Map<String, String> settings) {
+        return start(new LiveCluster(directory, settings, QuorateProcess.usualLauncher()), size, true);
     }
 
     private static LiveCluster start(LiveCluster cluster, int size, boolean http) {

@@ -6,7 +6,7 @@ import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
-import io.quorate.client.internal.producer.Partitioner;
+import io.quorate.wire.Partitioner;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -42,6 +42,7 @@ final class QuorateProcess {
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-Xlog:disable",
+                "-Djava.locale.providers=SPI",
                 "-XX:Tier3InvocationThreshold=1000",
                 "-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false",
                 "-Xmx256m"));

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.ReleasedBuild;
 import io.quorate.client.Admin.PartitionInfo;
+import io.quorate.client.ClientConfig;
 import io.quorate.client.Compression;
 import io.quorate.client.LogRecord;
 import io.quorate.client.PartitionWriter;
@@ -17,7 +18,13 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.TopicOptions;
+import io.quorate.client.grpc.DirectChannels;
 import io.quorate.node.feature.Feature;
+import io.quorate.v1.ClusterStatus;
+import io.quorate.v1.GetStatusRequest;
+import io.quorate.v1.Health;
+import io.quorate.v1.InspectionServiceGrpc;
+import io.quorate.v1.Presence;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,6 +34,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -184,6 +192,20 @@ class UpgradeLiveTest {
         load.awaitProgress("with node " + node.id() + " back", RATE / 4);
     }
 
+    private void assertNodeThreeIsOlderAndNotDead() {
+        try (DirectChannels channels =
+                new DirectChannels(ClientConfig.of(cluster.node(2).clientAddress()))) {
+            var node = InspectionServiceGrpc.newBlockingStub(
+                    channels.to(cluster.node(2).clientAddress()));
+            ClusterStatus status = Await.value("the cluster is healthy", LiveCluster.FAILOVER_LIMIT, () -> Optional.of(
+                            node.getStatus(GetStatusRequest.getDefaultInstance())
+                                    .getStatus())
+                    .filter(found -> found.getHealth() == Health.HEALTH_HEALTHY));
+            assertEquals(List.of(3), status.getCoverage().getOlderNodeIdsList());
+            assertEquals(Presence.PRESENCE_OLDER_RELEASE, status.getNodes(2).getPresence());
+        }
+    }
+
     private String status() {
         QuorateProcess.Outcome status = cluster.quorate("cluster", "status", "-o", "json", "--timeout", "60s");
         return status.output();
@@ -281,6 +303,7 @@ class UpgradeLiveTest {
                 restart(cluster.node(1), released, load);
                 restart(cluster.node(1), latest, load);
 
+                assertNodeThreeIsOlderAndNotDead();
                 String halfWay = status();
                 assertTrue(
                         halfWay.contains("feature level " + release.featureLevel() + " of " + Feature.HIGHEST_LEVEL

@@ -21,12 +21,16 @@ final class JavaSnippets {
             import static java.nio.charset.StandardCharsets.UTF_8;
             import io.quorate.client.*;
             import io.quorate.client.ReaderConfig.Position;
+            import io.quorate.client.codec.*;
             import io.quorate.client.consumer.*;
+            import io.quorate.client.flow.*;
             import io.quorate.client.security.*;
             import io.quorate.testkit.*;
             import java.nio.file.Path;
             import java.time.*;
             import java.util.*;
+            import java.util.concurrent.CompletableFuture;
+            import java.util.concurrent.Flow;
             import java.util.function.Function;
             public class Guide {
                 public static void run() throws Exception {

@@ -57,7 +57,7 @@ enum Language {
         built = true;
     }
 
-    /** Starts the program {@code write} or {@code read}, which tries the nodes in this order. */
+    /** Starts a program such as {@code write} or {@code read}, which tries the nodes in this order. */
     Program start(String program, List<TestNode> nodes, String... arguments) throws IOException {
         return start(program, nodes, Map.of(), arguments);
     }

@@ -67,6 +67,13 @@ final class Program implements AutoCloseable {
         return taken;
     }
 
+    /** Sends a signal, such as {@code STOP}. */
+    void signal(String name) throws IOException, InterruptedException {
+        try (Program kill = new Program(List.of("bash", "-c", "kill -" + name + " " + process.pid()))) {
+            kill.succeed();
+        }
+    }
+
     /** Ends the input, and returns the exit code. */
     int finish() throws IOException, InterruptedException {
         process.getOutputStream().close();

@@ -26,6 +26,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 class PlotTest {
     private static final int SEEDS = 4;
 
+    /** A plot reaches some of its states in only a third of its seeds, and any change of code draws these anew. */
+    private static final int SEEDS_MAX = 20;
+
     /** The rare states that each plot must reach. Random faults would need many more seeds. */
     private static final Map<Plot, Set<RareState>> ARRANGED = Map.of(
             Plot.OLDER_DISK,
@@ -64,14 +67,13 @@ class PlotTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @DisplayName("reaches the plot's rare states and keeps every invariant")
     void meetsItsPlot(Plot plot) {
-        Sightings sightings = new Sightings();
-        for (long seed = 1; seed <= SEEDS; seed++) {
-            sightings.add(Simulation.run(Scenario.ofSeed(seed, plot), new Timeline(false))
-                    .sightings());
+        Set<RareState> missing = EnumSet.copyOf(ARRANGED.get(plot));
+        for (long seed = 1; seed <= (missing.isEmpty() ? SEEDS : SEEDS_MAX); seed++) {
+            Sightings sightings = Simulation.run(Scenario.ofSeed(seed, plot), new Timeline(false))
+                    .sightings();
+            missing.removeAll(sightings.counts().keySet());
         }
 
-        Set<RareState> missing = EnumSet.copyOf(ARRANGED.get(plot));
-        missing.removeAll(sightings.counts().keySet());
         assertTrue(missing.isEmpty(), () -> "did not reach " + missing);
     }
 

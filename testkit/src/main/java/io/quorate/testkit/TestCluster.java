@@ -231,6 +231,9 @@ public final class TestCluster implements AutoCloseable {
                 .map(each -> each.id() + "@" + each.peerAddress())
                 .collect(Collectors.joining(",", "cluster.nodes=", "")));
         settings.add("node.id=" + node.id());
+        if (!config.zones.isEmpty()) {
+            settings.add("node.zone=" + config.zones.get(node.id() - 1));
+        }
         settings.add("data.dir=" + directory.resolve("node-" + node.id()));
         settings.add("client.listen=" + node.address());
         settings.add("kafka.listen=" + node.kafkaAddress());

@@ -2,6 +2,7 @@
 package io.quorate.testkit;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -35,12 +36,16 @@ public final class TestClusterConfig {
     final boolean http;
     final boolean secure;
     final Map<String, String> settings;
+    /** That of node 1 first; empty if the nodes have none. */
+    final List<String> zones;
 
-    private TestClusterConfig(int nodes, boolean http, boolean secure, Map<String, String> settings) {
+    private TestClusterConfig(
+            int nodes, boolean http, boolean secure, Map<String, String> settings, List<String> zones) {
         this.nodes = nodes;
         this.http = http;
         this.secure = secure;
         this.settings = Map.copyOf(settings);
+        this.zones = zones;
     }
 
     /** A cluster of this many nodes, without HTTP. One node starts fastest; three survive the loss of one. */
@@ -48,17 +53,26 @@ public final class TestClusterConfig {
         if (nodes < 1 || nodes > MAX_NODES) {
             throw new IllegalArgumentException("a cluster has 1 to " + MAX_NODES + " nodes, not " + nodes);
         }
-        return new TestClusterConfig(nodes, false, false, SMALL);
+        return new TestClusterConfig(nodes, false, false, SMALL, List.of());
     }
 
     /** Serves HTTP too, at {@link TestNode#httpUri}. */
     public TestClusterConfig withHttp() {
-        return new TestClusterConfig(nodes, true, secure, settings);
+        return new TestClusterConfig(nodes, true, secure, settings, zones);
     }
 
     /** Requires TLS, a login and rights. {@link TestCluster#client} logs in as the administrator {@code admin}. */
     public TestClusterConfig withSecurity() {
-        return new TestClusterConfig(nodes, http, true, settings);
+        return new TestClusterConfig(nodes, http, true, settings, zones);
+    }
+
+    /** Gives each node its {@code node.zone}, beginning with node 1. */
+    public TestClusterConfig withZones(String... names) {
+        if (names.length != nodes) {
+            throw new IllegalArgumentException(
+                    "give one zone for each of the " + nodes + " nodes, not " + names.length);
+        }
+        return new TestClusterConfig(nodes, http, secure, settings, List.of(names));
     }
 
     /** Sets a key of the server's configuration on all nodes. The start of the cluster checks key and value. */
@@ -69,6 +83,6 @@ public final class TestClusterConfig {
         }
         Map<String, String> changed = new HashMap<>(settings);
         changed.put(key.strip(), value);
-        return new TestClusterConfig(nodes, http, secure, changed);
+        return new TestClusterConfig(nodes, http, secure, changed, zones);
     }
 }

@@ -12,16 +12,23 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Quorate's nodes and producer with their default settings. The launcher may be that of another build. Compression is
  * off, as it is in Kafka's producer: the load repeats one record, which would shrink to almost nothing.
+ *
+ * @param settings further ones for all nodes, as {@code key=value}
  */
-record QuorateContender(Path launcher, int basePort) implements Contender {
+record QuorateContender(Path launcher, int basePort, List<String> settings) implements Contender {
+    QuorateContender(Path launcher, int basePort) {
+        this(launcher, basePort, List.of());
+    }
+
     @Override
     public List<String> prepare(int node, Path directory) {
-        return List.of(
+        Stream<String> usual = Stream.of(
                 launcher.toString(),
                 "server",
                 "--set=cluster.id=comparison",
@@ -29,6 +36,8 @@ record QuorateContender(Path launcher, int basePort) implements Contender {
                 "--set=node.id=" + node,
                 "--set=client.listen=" + clientAddress(node),
                 "--set=data.dir=" + directory.resolve("data"));
+        return Stream.concat(usual, settings.stream().map(setting -> "--set=" + setting))
+                .toList();
     }
 
     @Override

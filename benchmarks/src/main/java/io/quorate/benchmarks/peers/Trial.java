@@ -97,6 +97,19 @@ final class Trial implements AutoCloseable {
         }
     }
 
+    /** Stops or continues all nodes, with their compilers and timers. */
+    void setPaused(boolean paused) throws InterruptedException {
+        List<String> command = new ArrayList<>(List.of("kill", paused ? "-STOP" : "-CONT"));
+        nodes.forEach(node -> command.add(Long.toString(node.pid())));
+        try {
+            if (new ProcessBuilder(command).inheritIO().start().waitFor() != 0) {
+                throw new IllegalStateException("a node has ended");
+            }
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
     void kill() {
         nodes.forEach(node -> node.destroyForcibly().onExit().join());
     }

@@ -151,6 +151,7 @@ class KilledLeaderTest {
                 .get(0)
                 .replicas()
                 .get(0);
+        NumberedTopic.electPreferredLeaders(cluster);
         producer.await(
                 "the preferred node leads", () -> cluster.leader(topic.name, 0).id() == preferred);
         awaitAcknowledged(producer, topic.sent() + RECORDS_PER_SECOND);

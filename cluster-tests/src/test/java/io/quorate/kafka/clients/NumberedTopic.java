@@ -13,8 +13,10 @@ import io.quorate.client.TopicReader;
 import io.quorate.client.consumer.GroupDescription;
 import io.quorate.client.consumer.GroupPosition;
 import io.quorate.client.consumer.GroupSummary;
+import io.quorate.kafka.RawClient;
 import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +25,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.ElectLeadersResponseData;
 
 /** A topic of numbered records, and a group of the same name. It looks at both with Quorate's own client. */
 public final class NumberedTopic {
@@ -38,10 +42,20 @@ public final class NumberedTopic {
         this.cluster = cluster;
     }
 
+    static void electPreferredLeaders(TestCluster cluster) {
+        TestNode node = cluster.registryLeader();
+        try (RawClient client = cluster.clientConfig().tls().isEmpty()
+                ? new RawClient(node.kafkaAddress())
+                : RawClient.withTls(node, cluster.clientConfig("admin").tls().orElseThrow())) {
+            client.call(new ElectLeadersRequestData().setTopicPartitions(null), 2, ElectLeadersResponseData.class);
+        }
+    }
+
     static NumberedTopic create(TestCluster cluster, int partitions) {
         NumberedTopic topic = new NumberedTopic(cluster);
         cluster.createTopic(topic.name, partitions);
-        // On a busy machine another node may win the first election. It would hand over in the middle of the test.
+        electPreferredLeaders(cluster);
+        // Any node may win the first election. It would hand over in the middle of the test.
         Await.until(
                 "the preferred nodes lead",
                 Driver.LIMIT,

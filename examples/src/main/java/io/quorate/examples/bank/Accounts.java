@@ -24,8 +24,8 @@ public final class Accounts implements AutoCloseable {
     /** The answer to a command. */
     public sealed interface Decision {}
 
-    /** @param offset pass it to {@link Balances#including} to see this booking */
-    public record Booked(long offset) implements Decision {}
+    /** @param booking the first one with the command's id */
+    public record Booked(long offset, Booking booking) implements Decision {}
 
     /** The account has too little money. */
     public record Declined(long balanceCents) implements Decision {}
@@ -59,7 +59,7 @@ public final class Accounts implements AutoCloseable {
             }
             Optional<AppendResult> appended = writer.tryAppendAt(nextOffset, List.of(wanted.toRecord()));
             if (appended.isPresent()) {
-                return new Booked(appended.get().offset());
+                return new Booked(appended.get().offset(), wanted);
             }
             // Another instance was faster. Its booking may change the decision.
         }
@@ -78,7 +78,7 @@ public final class Accounts implements AutoCloseable {
     private void apply(ReceivedRecord record) {
         Booking booking = Booking.of(record);
         balances.merge(booking.account(), booking.cents(), Long::sum);
-        booked.put(booking.id(), new Booked(record.offset()));
+        booked.put(booking.id(), new Booked(record.offset(), booking));
         nextOffset = record.offset() + 1;
     }
 

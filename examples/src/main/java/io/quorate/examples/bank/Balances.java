@@ -2,6 +2,8 @@
 package io.quorate.examples.bank;
 
 import io.quorate.client.QuorateClient;
+import io.quorate.client.Reader;
+import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.Consumer;
@@ -27,12 +29,14 @@ public final class Balances implements AutoCloseable {
      */
     public record Balance(long cents, long nextOffset, Optional<Duration> staleness) {}
 
+    private final QuorateClient client;
     private final TopicPartition partition;
     private final Consumer consumer;
     private final Map<String, Long> cents = new HashMap<>();
     private long nextOffset;
 
     public Balances(QuorateClient client, String topic) {
+        this.client = client;
         partition = new TopicPartition(topic, 0);
         // From offset 0, not from the earliest record: a trimmed log must be an error instead of a wrong balance.
         consumer = client.consumerOfPartitions(Set.of(partition), ConsumerConfig.DEFAULT.withStart(Position.offset(0)));
@@ -53,7 +57,21 @@ public final class Balances implements AutoCloseable {
         }
     }
 
-    /** Waits until the projection has the booking at this offset, so that customers see their own commands. */
+    /**
+     * Waits until the projection has all bookings that a session has made or seen, so that customers see their own
+     * commands. The token may come from any process. One that is made up fails only this query.
+     */
+    public Balance after(String sessionToken, String account, Duration timeout)
+            throws InterruptedException, TimeoutException {
+        // Any replica that has caught up with the session can say where the log ends, without asking the leader.
+        ReaderConfig end =
+                ReaderConfig.fromStart().withPosition(Position.latest()).withSessionToken(sessionToken);
+        try (Reader reader = client.reader(partition.topic(), 0, end)) {
+            return including(reader.position() - 1, account, timeout);
+        }
+    }
+
+    /** Waits until the projection has the booking at this offset. */
     public Balance including(long offset, String account, Duration timeout)
             throws InterruptedException, TimeoutException {
         long deadline = System.nanoTime() + timeout.toNanos();

@@ -4,9 +4,14 @@ package io.quorate.examples.bank;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.client.ClientConfig;
+import io.quorate.client.Producer;
+import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.codec.RecordCodec;
 import io.quorate.client.consumer.ConsumedRecord;
+import io.quorate.client.consumer.Consumer;
 import io.quorate.client.consumer.ConsumerConfig;
+import io.quorate.client.consumer.DeadLetter;
 import io.quorate.client.consumer.JdbcCheckpointStore;
 import java.io.PrintStream;
 import java.sql.Connection;
@@ -14,6 +19,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -21,8 +27,10 @@ import java.util.concurrent.Future;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 
-/** Runs all parts of the service for three commands, with two new topics and a database in memory. */
+/** Runs all parts of the service for some commands and transfers, with new topics and a database in memory. */
 public final class Bank {
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
     private Bank() {}
 
     /** The only argument is the address of the cluster. */
@@ -56,10 +64,13 @@ public final class Bank {
             int noticesDue = 0;
             for (long cents : List.of(100L, -30L, -80L)) {
                 Accounts.Decision decision = accounts.book(new Booking(UUID.randomUUID(), "alice", cents));
-                out.println("book " + cents + ": " + decision);
-                if (decision instanceof Accounts.Booked booked) {
-                    out.println("  " + balances.including(booked.offset(), "alice", Duration.ofSeconds(30)));
+                if (decision instanceof Accounts.Booked) {
+                    // A service would send the token with its answer, and get it back with the customer's next query.
+                    out.println("book " + cents + ": "
+                            + balances.after(client.session().token(), "alice", PATIENCE));
                     noticesDue++;
+                } else {
+                    out.println("book " + cents + ": " + decision);
                 }
             }
             while (noticesDue > 0 && !writing.isDone()) {
@@ -72,9 +83,53 @@ public final class Bank {
             if (writing.isDone()) {
                 writing.get(); // Throws the error that has ended the consumer.
             }
+
+            TransferSaga.Topics topics = newSagaTopics(client, name);
+            try (TransferSaga saga = new TransferSaga(client, topics, accounts, Set.of("alice", "bob")::contains)) {
+                transfer(client, topics, threads.submit(saga::run), balances, out);
+            }
         } finally {
             threads.shutdown();
         }
+    }
+
+    /** Orders a transfer to an account that accepts money, and one to an account that does not. A poison record is first. */
+    private static void transfer(
+            QuorateClient client, TransferSaga.Topics topics, Future<?> saga, Balances balances, PrintStream out)
+            throws Exception {
+        try (Producer orders = client.producer(topics.orders(), ProducerConfig.DEFAULT);
+                Consumer outcomes = client.consumer(topics.outcomes(), ConsumerConfig.DEFAULT);
+                Consumer dead = client.consumer(topics.deadLetters(), ConsumerConfig.DEFAULT)) {
+            orders.send(RecordCodec.TEXT.encode("alice", "all my money to bob")).join();
+            out.println("dead letter: "
+                    + DeadLetter.from(next(dead, saga).received()).orElseThrow().cause());
+            for (String payee : List.of("bob", "nobody")) {
+                orders.send(new Transfer(UUID.randomUUID(), "alice", payee, 20).toRecord())
+                        .join();
+                ConsumedRecord outcome = next(outcomes, saga);
+                Balances.Balance left = balances.after(TransferSaga.sessionOf(outcome), "alice", PATIENCE);
+                out.println("transfer 20 to " + payee + ": "
+                        + RecordCodec.TEXT.decode(outcome).value() + ", " + left);
+            }
+        }
+    }
+
+    private static ConsumedRecord next(Consumer consumer, Future<?> saga) throws Exception {
+        while (!saga.isDone()) {
+            List<ConsumedRecord> records = consumer.poll(Duration.ofMillis(100));
+            if (!records.isEmpty()) {
+                return records.get(0);
+            }
+        }
+        saga.get(); // Throws the error that has ended the saga.
+        throw new IllegalStateException("the saga was closed");
+    }
+
+    static TransferSaga.Topics newSagaTopics(QuorateClient client, String name) {
+        return new TransferSaga.Topics(
+                client.admin().createTopic(name + "-orders", 1, 0).name(),
+                client.admin().createTopic(name + "-outcomes", 1, 0).name(),
+                client.admin().createTopic(name + "-dead", 1, 0).name());
     }
 
     static DataSource newDatabase(String name) throws SQLException {

@@ -5,6 +5,9 @@
  * <pre>
  * command ─► Accounts ─► topic of bookings ─┬─► Balances ─► query
  *                                           └─► Statements ─► SQL: statement and outbox ─► OutboxRelay ─► topic of notices
+ *
+ * topic of orders ─► TransferSaga ─┬─► commands, and then the topic of outcomes
+ *                                  └─► topic of dead letters
  * </pre>
  *
  * <p>Read the classes in this order. {@link io.quorate.examples.bank.Bank} runs them together.

@@ -10,9 +10,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.LogRecord;
 import io.quorate.client.PartitionWriter;
+import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.Reader;
+import io.quorate.client.ReaderConfig;
+import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.ReceivedRecord;
+import io.quorate.client.codec.RecordCodec;
+import io.quorate.client.consumer.Consumer;
+import io.quorate.client.consumer.ConsumerConfig;
+import io.quorate.client.consumer.DeadLetter;
+import io.quorate.client.consumer.OffsetReset;
 import io.quorate.examples.WatchedLog;
 import io.quorate.examples.bank.Accounts.Booked;
 import io.quorate.examples.bank.Accounts.Decision;
@@ -28,7 +37,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -36,6 +45,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import javax.sql.DataSource;
@@ -76,8 +88,11 @@ class BankTest {
                 Accounts second = new Accounts(client, log.topic())) {
             for (int round = 0; round < 20; round++) {
                 Booking deposit = booking(1);
-                assertEquals(new Booked(2L * round), first.book(deposit));
-                assertEquals(new Booked(2L * round), second.book(deposit), "a repeated command gets its first answer");
+                assertEquals(new Booked(2L * round, deposit), first.book(deposit));
+                assertEquals(
+                        new Booked(2L * round, deposit),
+                        second.book(deposit),
+                        "a repeated command gets its first answer");
 
                 Future<Decision> one = threads.submit(() -> first.book(booking(-1)));
                 Future<Decision> other = threads.submit(() -> second.book(booking(-1)));
@@ -85,7 +100,11 @@ class BankTest {
                     log.leader().kill();
                 }
 
-                assertEquals(Set.of(new Booked(2L * round + 1), new Declined(0)), Set.of(one.get(), other.get()));
+                List<Decision> decisions = new ArrayList<>(List.of(one.get(), other.get()));
+                assertTrue(decisions.remove(new Declined(0)), decisions::toString);
+                assertEquals(
+                        2L * round + 1,
+                        assertInstanceOf(Booked.class, decisions.get(0)).offset());
             }
             List<ReceivedRecord> records = log.records();
             assertEquals(40, records.size());
@@ -178,6 +197,87 @@ class BankTest {
     }
 
     @Test
+    @DisplayName("serves no balance that lacks a booking of another client's session")
+    void session(TestCluster cluster) throws Exception {
+        try (QuorateClient queries = QuorateClient.connect(cluster.uri());
+                Balances balances = new Balances(queries, log.topic());
+                Accounts accounts = new Accounts(client, log.topic())) {
+            accounts.book(booking(5));
+            String token = client.session().token();
+
+            assertThrows(IllegalArgumentException.class, () -> balances.after("no token", "alice", PATIENCE));
+            assertThrows(TimeoutException.class, () -> balances.after(token, "alice", Duration.ZERO));
+            threads.execute(balances::run);
+
+            assertEquals(5, balances.after(token, "alice", PATIENCE).cents());
+        }
+    }
+
+    @Test
+    @DisplayName(
+            "conserves the money through poison records, a crash in the middle of a saga, and the loss of all commits")
+    void saga() throws Exception {
+        TransferSaga.Topics topics = Bank.newSagaTopics(client, log.topic());
+        try (Accounts accounts = new Accounts(client, log.topic());
+                Producer orders = client.producer(topics.orders(), ProducerConfig.DEFAULT)) {
+            accounts.book(booking(100));
+            orders.send(order("bob", 30));
+            orders.send(LogRecord.of(new byte[] {(byte) 0xFF}));
+            orders.send(RecordCodec.TEXT.encode("alice", UUID.randomUUID() + " alice bob -30"));
+            orders.send(order("closed", 20));
+            orders.send(order("bob", 500));
+            orders.send(order("carol", 10)).join();
+            AtomicBoolean unreachable = new AtomicBoolean(true);
+            Predicate<String> crashing = payee -> {
+                if (unreachable.getAndSet(false)) {
+                    throw new IllegalStateException("a failure that passes");
+                }
+                if (payee.equals("carol")) {
+                    throw new InternalError("the crash");
+                }
+                return !payee.equals("closed");
+            };
+            try (TransferSaga saga = new TransferSaga(client, topics, accounts, crashing)) {
+                assertThrows(InternalError.class, saga::run);
+            }
+            assertEquals(Map.of("alice", 60L, "bob", 30L), balances(), "10 cents are under way");
+            accounts.book(booking(1_000));
+        }
+
+        // The successor gets every order again. The payer could pay all of them now, and every payee accepts.
+        client.groups().reset(topics.orders() + "-saga", List.of(OffsetReset.of(topics.orders(), Position.earliest())));
+        List<String> outcomes = new ArrayList<>();
+        try (Accounts accounts = new Accounts(client, log.topic());
+                TransferSaga successor = new TransferSaga(client, topics, accounts, payee -> true);
+                Consumer news = client.consumer(topics.outcomes(), ConsumerConfig.DEFAULT)) {
+            threads.execute(successor::run);
+            while (outcomes.size() < 7) {
+                news.poll(PATIENCE)
+                        .forEach(record ->
+                                outcomes.add(RecordCodec.TEXT.decode(record).value()));
+            }
+        }
+
+        assertEquals(Map.of("alice", 1_060L, "bob", 30L, "carol", 10L), balances());
+        assertEquals(
+                List.of("COMPLETED", "REFUNDED", "DECLINED", "COMPLETED", "REFUNDED", "DECLINED", "COMPLETED"),
+                outcomes);
+        try (Reader dead = client.reader(topics.deadLetters(), 0, ReaderConfig.fromStart())) {
+            List<DeadLetter> letters = new ArrayList<>();
+            while (!dead.isFinished()) {
+                dead.poll(PATIENCE)
+                        .forEach(record -> letters.add(DeadLetter.from(record).orElseThrow()));
+            }
+            assertEquals(
+                    List.of(1L, 2L, 1L, 2L),
+                    letters.stream().map(DeadLetter::offset).toList());
+            assertEquals(
+                    List.of(1, 1, 1, 1),
+                    letters.stream().map(DeadLetter::attempts).toList());
+        }
+    }
+
+    @Test
     @DisplayName("runs as a whole")
     void whole() throws Exception {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
@@ -186,18 +286,29 @@ class BankTest {
 
         assertLinesMatch(
                 List.of(
-                        "book 100: Booked[offset=0]",
-                        "  Balance.cents=100, nextOffset=1, .*",
-                        "book -30: Booked[offset=1]",
-                        "  Balance.cents=70, nextOffset=2, .*",
+                        "book 100: Balance.cents=100, nextOffset=1, .*",
+                        "book -30: Balance.cents=70, nextOffset=2, .*",
                         "book -80: Declined[balanceCents=70]",
                         "notice to alice: 100 cents",
-                        "notice to alice: -30 cents"),
+                        "notice to alice: -30 cents",
+                        "dead letter: .*the value of record 0 .* cannot be decoded.*a transfer has 4 fields.*",
+                        "transfer 20 to bob: COMPLETED, Balance.cents=50, nextOffset=4, .*",
+                        "transfer 20 to nobody: REFUNDED, Balance.cents=50, nextOffset=6, .*"),
                 printed.toString(UTF_8).lines().toList());
     }
 
     private static Booking booking(long cents) {
         return new Booking(UUID.randomUUID(), "alice", cents);
+    }
+
+    private static LogRecord order(String payee, long cents) {
+        return new Transfer(UUID.randomUUID(), "alice", payee, cents).toRecord();
+    }
+
+    private Map<String, Long> balances() {
+        return log.records().stream()
+                .map(Booking::of)
+                .collect(Collectors.toMap(Booking::account, Booking::cents, Long::sum));
     }
 
     private static List<LogRecord> deposits(int firstCents, int lastCents) {

@@ -137,7 +137,7 @@ final class ClassicMember {
                 "",
                 sessionMillis,
                 sessionMillis,
-                "simulated",
+                ClassicGroupApi.CONSUMER,
                 List.of(context.assignor().offer(partitions)));
         openJoins++;
         this.<Generation>ask(
@@ -181,7 +181,7 @@ final class ClassicMember {
     private void heartbeat(Sender sender) {
         long sentNanos = clients.time().nowNanos();
         long shown = assignedIn;
-        if (prng.nextInt(3) == 0) {
+        if (clients.mayRepeatCommits() && prng.nextInt(3) == 0) {
             commit(sender, formerIn != 0 && prng.nextInt(2) == 0 ? formerIn : assignedIn);
         }
         this.<Boolean>ask(
@@ -222,13 +222,16 @@ final class ClassicMember {
     private <T> void ask(int timeoutMillis, BiConsumer<GroupApi, Consumer<Result<T>>> request, Consumer<T> onValue) {
         int mine = ++turn;
         SimulatedGroup group = context.group();
-        ClientPort port = group.ask(
+        ClientPort port = group.connect();
+        group.ask(
+                port,
                 Actions.join(group.name(), Stream.empty()),
                 request,
                 value -> {
                     if (turn == mine && !calm && prng.nextInt(LOST_ANSWER_ONE_IN) == 0) {
                         stepIn(prng.nextInt(100));
                     } else if (turn == mine) {
+                        group.onAnswerFrom(port);
                         onValue.accept(value);
                     }
                 },
@@ -244,7 +247,7 @@ final class ClassicMember {
     private void await(ClientPort port, int mine, int leftMillis) {
         clients.after(port.isReset() ? REFUSED_MILLIS : LOOK_MILLIS, "classic-timeout", () -> {
             if (turn == mine && (port.isReset() || leftMillis <= LOOK_MILLIS)) {
-                context.group().forgetCoordinator();
+                context.group().onSilenceOf(port);
                 step();
             } else if (turn == mine) {
                 await(port, mine, leftMillis - LOOK_MILLIS);

@@ -15,6 +15,7 @@ import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.workload.ClientPort;
 import io.quorate.sim.workload.Clients;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +41,7 @@ final class HeartbeatMember {
     private static final long LEASE_NANOS = 800_000L * SESSION_MILLIS;
     private static final int PAUSE_MILLIS_MAX = 200;
     private static final int ANSWER_MILLIS = 400;
+    private static final int REFUSED_MILLIS = 20;
     private static final int WORK_MILLIS_MAX = 400;
     private static final int LOST_ANSWER_ONE_IN = 12;
     private static final int COMMIT_ONE_IN = 3;
@@ -144,7 +146,7 @@ final class HeartbeatMember {
             return;
         }
         reconcile();
-        if (!claims.isEmpty() && prng.nextInt(COMMIT_ONE_IN) == 0) {
+        if (!claims.isEmpty() && clients.mayRepeatCommits() && prng.nextInt(COMMIT_ONE_IN) == 0) {
             commit(List.copyOf(claims.values()).get(prng.nextInt(claims.size())));
         }
         send();
@@ -175,16 +177,23 @@ final class HeartbeatMember {
         boolean isLost = !calm && prng.nextInt(LOST_ANSWER_ONE_IN) == 0;
         missedAnswer = true;
         owesReport = false;
+        ClientPort port = group.connect();
         group.<Assignment>ask(
+                port,
                 Actions.join(group.name(), beat.settings().topics().orElse(List.of()).stream()),
                 (api, answer) -> api.heartbeats().heartbeat(beat, UnaryOperator.identity(), answer),
                 assignment -> ifAwaited(sent, () -> {
                     if (!isLost) {
+                        group.onAnswerFrom(port);
                         onAssignment(assignment, sentNanos);
                     }
                 }),
                 refusal -> ifAwaited(sent, () -> onRefused(refusal)));
-        clients.after(ANSWER_MILLIS, "heartbeat-timeout", () -> ifAwaited(sent, group::forgetCoordinator));
+        // A socket tells at once that its node is down.
+        clients.after(
+                port.isReset() ? REFUSED_MILLIS : ANSWER_MILLIS,
+                "heartbeat-timeout",
+                () -> ifAwaited(sent, () -> group.onSilenceOf(port)));
     }
 
     private void ifAwaited(long sent, Runnable outcome) {

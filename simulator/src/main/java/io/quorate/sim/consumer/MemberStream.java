@@ -59,6 +59,10 @@ final class MemberStream {
         port.send(door -> atNode.ifPresent(stream -> stream.heartbeat(heartbeat)));
     }
 
+    ClientPort port() {
+        return port;
+    }
+
     int node() {
         return port.node().id().value();
     }

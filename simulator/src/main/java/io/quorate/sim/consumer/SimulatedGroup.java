@@ -85,20 +85,27 @@ final class SimulatedGroup {
         return clients.connect(prng.nextInt(ANY_NODE_ONE_IN) == 0 ? 0 : coordinator, prng);
     }
 
-    /** Sends a request once. Its answer may never come. Returns the connection. */
-    <T> ClientPort ask(
+    /** Sends a request once. Its answer may never come. */
+    <T> void ask(
             Action action,
             BiConsumer<GroupApi, Consumer<Result<T>>> request,
             Consumer<T> onValue,
             Consumer<Refusal> onRefusal) {
-        ClientPort port = connect();
+        ask(connect(), action, request, onValue, onRefusal);
+    }
+
+    <T> void ask(
+            ClientPort port,
+            Action action,
+            BiConsumer<GroupApi, Consumer<Result<T>>> request,
+            Consumer<T> onValue,
+            Consumer<Refusal> onRefusal) {
         Consumer<Result<T>> answer = result -> port.reply(() -> result.ifOkOrElse(onValue, refusal -> {
             onRefused(refusal);
             onRefusal.accept(refusal);
         }));
         port.ask(
                 action, (grant, done) -> grant.groups().orRefuse(done, groups -> request.accept(groups, done)), answer);
-        return port;
     }
 
     /** As {@link #ask}, for a request that changes offsets. The checker is told the outcome. */
@@ -144,8 +151,14 @@ final class SimulatedGroup {
         }
     }
 
-    /** The node that seemed to coordinate the group does not answer. */
-    void forgetCoordinator() {
-        coordinator = 0;
+    /** A cluster of one node never names its coordinator, so a client must remember who has answered. */
+    void onAnswerFrom(ClientPort port) {
+        coordinator = port.nodeId();
+    }
+
+    void onSilenceOf(ClientPort port) {
+        if (port.nodeId() == coordinator) {
+            coordinator = 0;
+        }
     }
 }

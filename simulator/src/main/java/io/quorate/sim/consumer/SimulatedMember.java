@@ -145,7 +145,7 @@ final class SimulatedMember {
                     update -> onUpdate(opened, update),
                     this::onRefused);
         } else if (stream.overdueNanos() > LEASE_NANOS_PER_MILLI * hello.sessionMillis()) {
-            group.forgetCoordinator();
+            group.onSilenceOf(stream.port());
             disconnect();
         } else if (stream.nanosSinceLastMessage() >= heartbeatNanos) {
             beat();
@@ -164,6 +164,7 @@ final class SimulatedMember {
         }
         boolean hadLapsed = !held.isEmpty() && !mayWork();
         coordinator = from.node();
+        group.onAnswerFrom(from.port());
         heartbeatNanos = 1_000_000L * update.heartbeatMillis();
         lease.renew(now(), from.sentNanos(update.acknowledged()) + LEASE_NANOS_PER_MILLI * update.sessionMillis());
         update.assignment()
@@ -261,9 +262,9 @@ final class SimulatedMember {
         // Some commits repeat an offset. They keep the coordinator busy when the writers have finished.
         commit(held.values().stream()
                 .filter(partition -> !isGone(partition))
-                .filter(partition -> !partition.isCommitted() || prng.nextInt(4) == 0)
+                .filter(partition -> !partition.isCommitted() || (clients.mayRepeatCommits() && prng.nextInt(4) == 0))
                 .toList());
-        if (!givenUp.isEmpty() && prng.nextInt(ZOMBIE_COMMIT_ONE_IN) == 0) {
+        if (!givenUp.isEmpty() && clients.mayRepeatCommits() && prng.nextInt(ZOMBIE_COMMIT_ONE_IN) == 0) {
             commit(List.of(givenUp.get(prng.nextInt(givenUp.size()))));
         }
     }

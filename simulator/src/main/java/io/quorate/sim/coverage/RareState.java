@@ -88,6 +88,11 @@ public enum RareState {
     /** A follower got a read index from its leader, and applied its log up to that index. */
     FOLLOWER_READ_LINEARIZABLY,
     READ_INDEX_NOT_GOT,
+    /** A replica that was behind a session caught up, and then answered. */
+    SESSION_READ_WAITED,
+    /** A bounded answer lacked a record that had been acknowledged within the bound. */
+    BOUNDED_READ_LAGGED,
+    FOLLOWING_READ_LEFT_ITS_BOUND,
     TOPIC_DELETED,
     /** A request for a recreated topic reached a node that knew only the deleted topic. */
     NODE_KNEW_FORMER_TOPIC_ONLY,

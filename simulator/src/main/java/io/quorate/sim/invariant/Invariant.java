@@ -87,8 +87,13 @@ public enum Invariant {
     REAL_TIME_ORDER,
     /** P2, P3: readers see committed records only, in order, without gaps. */
     READS_ARE_COMMITTED_PREFIX,
-    /** P3: a linearizable read or tail request sees all records that were acknowledged before it was sent. */
+    /**
+     * P3: a linearizable read or tail request sees all records that were acknowledged before it was sent. Any other
+     * answer misses only records within the staleness that it states, and a bounded one states no more than its bound.
+     */
     READS_SEE_ACKNOWLEDGED,
+    /** An answer to a session reaches the watermarks that the session had written or seen before its request. */
+    SESSION_NEVER_GOES_BACK,
     /** A read from the offset found for a time misses no record since that time, even if clocks jump. */
     FOUND_TIME_MISSES_NOTHING,
     /** Retention by age deletes no record too early, even if a minority of the clocks is wrong. */

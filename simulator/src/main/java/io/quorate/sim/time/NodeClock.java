@@ -22,6 +22,7 @@ public final class NodeClock implements Clock {
     private long originNanos;
     private long wallClockErrorMillis;
     private int ratePermille;
+    private int slowestPermille;
     private boolean wasWrong;
 
     /** @param ratePermille 1000: as fast as true time; 900: it loses 100 ms per second */
@@ -30,6 +31,7 @@ public final class NodeClock implements Clock {
         this.originNanos = originNanos;
         this.wallClockErrorMillis = wallClockErrorMillis;
         this.ratePermille = ratePermille;
+        this.slowestPermille = ratePermille;
         this.wasWrong = isWrong();
     }
 
@@ -67,12 +69,18 @@ public final class NodeClock implements Clock {
     public void setRate(int permille) {
         long now = nanoTime();
         ratePermille = permille;
+        slowestPermille = Math.min(slowestPermille, permille);
         originNanos += now - nanoTime();
     }
 
     /** The length of a true period by the monotonic clock, at its present rate. */
     public long measured(long trueMillis) {
         return trueMillis * ratePermille / 1000;
+    }
+
+    /** The longest true period that the monotonic clock may have measured as this many ms. */
+    public long longestTrueNanos(long measuredMillis) {
+        return measuredMillis * 1_000_000_000L / slowestPermille;
     }
 
     /** Converts a delay on this clock to true time. Rounds up, so that a timer never fires early by this clock. */

@@ -59,6 +59,10 @@ public final class ClientPort {
         return !closed;
     }
 
+    public int nodeId() {
+        return node.id().value();
+    }
+
     /** Whether the node's process has ended. A client that waits long for an answer learns that from its socket. */
     public boolean isReset() {
         return !node.isUp() || node.starts() != nodeStarts;

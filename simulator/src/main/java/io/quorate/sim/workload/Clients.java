@@ -23,6 +23,7 @@ import java.util.Optional;
 public final class Clients {
     private static final int LATENCY_MICROS_MAX = 5_000;
     private static final int BACKOFF_MILLIS_MAX = 60;
+    private static final int AFTERMATH_MILLIS = 2_000;
 
     private final VirtualTime time;
     private final List<SimulatedNode> nodes;
@@ -32,6 +33,7 @@ public final class Clients {
     private final WorkloadOptions options;
     private final int retentionMillis;
     private Credentials credentials = Credentials.NONE;
+    private long idleFromMillis = Long.MAX_VALUE;
 
     public Clients(
             VirtualTime time,
@@ -75,6 +77,18 @@ public final class Clients {
         return TopicSettings.DEFAULT
                 .with(TopicSetting.RETENTION_MS, (long) retentionMillis)
                 .with(TopicSetting.RETENTION_BYTES, (long) options.retentionBytes());
+    }
+
+    /**
+     * Whether members may still send commits that move no offset. That ends soon after the faults. Some runs have limits
+     * with which a leader sends one entry for each read of its disk, and no follower catches up with a load that never ends.
+     */
+    public boolean mayRepeatCommits() {
+        return time.nowMillis() < idleFromMillis;
+    }
+
+    void onFaultsEnded() {
+        idleFromMillis = time.nowMillis() + AFTERMATH_MILLIS;
     }
 
     /** Sets the credentials of all later requests. */

@@ -23,6 +23,7 @@ public final class Workload {
     private final TrueTime trueTime;
     private final Prng prng;
     private final TopicChurn churn;
+    private final SessionReader session;
     private final List<TopicCreator> creators = new ArrayList<>();
     private final List<SimulatedPartition> partitions = new ArrayList<>();
     private final List<SimulatedProducer> producers = new ArrayList<>();
@@ -60,6 +61,7 @@ public final class Workload {
         this.clients = clients;
         this.prng = prng;
         this.churn = new TopicChurn(options.replicationFactor(), clients, prng.split());
+        this.session = new SessionReader(clients, prng.split());
     }
 
     /** Adds a {@link ReplicaBrowser} and a {@link TrueTimeLookupClient} to each partition. */
@@ -182,6 +184,7 @@ public final class Workload {
             addProbingReaders(partition);
         }
         startTailReader(partition.name() + "-a", partition, ReadConsistency.LINEARIZABLE_ANY_REPLICA);
+        session.start(partition);
     }
 
     private void startRace(SimulatedPartition partition, Prng racePrng) {
@@ -232,6 +235,7 @@ public final class Workload {
     /** Stops the clients from starting new work. Batches and changes in flight continue. */
     public void finish() {
         finished = true;
+        clients.onFaultsEnded();
         producers.forEach(SimulatedProducer::finish);
         plainWriters.forEach(PlainWriter::finish);
         lingeringWriters.forEach(LingeringWriter::finish);
@@ -243,6 +247,7 @@ public final class Workload {
         browsers.forEach(ReplicaBrowser::finish);
         trimmers.forEach(Trimmer::finish);
         movers.forEach(Mover::finish);
+        session.finish();
         churn.finish();
         nodes.ifPresent(NodeChurn::finish);
         additions.forEach(Addition::finish);

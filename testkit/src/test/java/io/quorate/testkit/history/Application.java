@@ -5,10 +5,12 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.Consumer;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.ConsumerConfig.CommitMode;
+import io.quorate.client.consumer.FailurePolicy;
 import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.consumer.PartitionListener;
 import io.quorate.client.consumer.TopicPartition;
@@ -18,7 +20,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** One process of a user: a client, a member, and a thread that uses it as the documentation advises. */
@@ -26,7 +32,13 @@ final class Application {
     enum Style {
         RUN,
         RUN_BATCHES,
-        POLL
+        POLL,
+        /** Its work ends on another thread, as the acknowledgement of a producer does. */
+        RUN_PRODUCING;
+
+        boolean takesSingleRecords() {
+            return this == RUN || this == RUN_PRODUCING;
+        }
     }
 
     enum Ending {
@@ -43,6 +55,10 @@ final class Application {
     private final Habits habits;
     private final Ledger ledger;
     private final boolean manual;
+    private final boolean givesUp;
+    private final ExecutorService acknowledgements = Executors.newFixedThreadPool(2);
+    private final AtomicBoolean rewinds = new AtomicBoolean();
+    private final Semaphore finished = new Semaphore(0);
     private final QuorateClient client;
     private final GroupConsumer member;
     private final List<CompletableFuture<Void>> threads = new ArrayList<>();
@@ -62,6 +78,9 @@ final class Application {
         this.habits = habits;
         this.ledger = ledger;
         this.manual = config.commitMode() == CommitMode.MANUAL;
+        this.givesUp = config.failurePolicy()
+                .filter(policy -> policy.action() != FailurePolicy.Action.STOP)
+                .isPresent();
         this.client = QuorateClient.connect(cluster);
         try {
             this.member = client.consumer(
@@ -99,13 +118,33 @@ final class Application {
         switch (habits.style()) {
             case RUN ->
                 member.run(record -> {
+                    checkForPoison(record);
                     process(record);
                     if (manual) {
                         member.commitAsync(List.of(record.checkpoint()));
                     }
                 });
+            case RUN_PRODUCING ->
+                member.runProducing(record -> {
+                    checkForPoison(record);
+                    return CompletableFuture.runAsync(() -> process(record), acknowledgements);
+                });
             case RUN_BATCHES -> member.runBatches(this::processAll);
             case POLL -> processAll(member.poll(Duration.ofMillis(20)));
+        }
+    }
+
+    /** Some records always fail if a policy gives them up. Others give a later one the time to overtake them. */
+    private void checkForPoison(ConsumedRecord record) {
+        if (givesUp && record.offset() % 7 == 3) {
+            throw new Mishap();
+        }
+        if (record.offset() % 5 == 1) {
+            finished.drainPermits();
+            boolean unused = Uninterruptibles.tryAcquireUninterruptibly(finished, 5, TimeUnit.MILLISECONDS);
+        }
+        if (rewinds.getAndSet(false)) {
+            member.seek(record.partition(), Position.offset(record.offset()));
         }
     }
 
@@ -122,10 +161,24 @@ final class Application {
             throw new Mishap();
         }
         ledger.onProcessed(record);
+        finished.release();
     }
 
     void failAtRecord(int number) {
         untilMishap.set(number);
+    }
+
+    /** The handler of single records seeks back to its next record. */
+    void rewind() {
+        rewinds.set(true);
+    }
+
+    void pauseOrResume() {
+        if (member.paused().isEmpty()) {
+            member.pause(member.assignment());
+        } else {
+            member.resume(member.paused());
+        }
     }
 
     /** The handler does not return from its next record until {@link #unblock}. */
@@ -156,12 +209,16 @@ final class Application {
 
     /** Whether waiting would not let the application do more. */
     boolean isAtRest() {
-        return threads.get(0).isDone() || obstacle.getCount() > 0 || !ending && member.isCaughtUp();
+        return threads.get(0).isDone()
+                || obstacle.getCount() > 0
+                || !member.paused().isEmpty()
+                || !ending && member.isCaughtUp();
     }
 
     /** Fails if the consumer hangs, or has thrown anything that its documentation does not name. */
     void awaitEnd() {
         threads.forEach(thread -> thread.orTimeout(1, TimeUnit.MINUTES).join());
+        acknowledgements.shutdown();
     }
 
     private void spawn(Runnable task) {

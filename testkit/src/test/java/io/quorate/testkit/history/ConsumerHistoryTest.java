@@ -17,7 +17,7 @@ class ConsumerHistoryTest {
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     @Timeout(300)
-    @DisplayName("commits past no record that was not processed, unless the application was told of a gap")
+    @DisplayName("commits past no record that was neither processed nor dead-lettered, unless the application was told")
     void skipsNothing(long seed) {
         try (History history = new History(seed)) {
             try {

@@ -9,10 +9,15 @@ import io.quorate.client.PartitionWriter;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.Reader;
+import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.ReceivedRecord;
 import io.quorate.client.TopicOptions;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.ConsumerConfig.CommitMode;
+import io.quorate.client.consumer.DeadLetter;
+import io.quorate.client.consumer.FailurePolicy;
 import io.quorate.client.consumer.GroupPosition;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.testkit.TestCluster;
@@ -20,10 +25,10 @@ import io.quorate.testkit.TestNode;
 import io.quorate.testkit.history.Application.Ending;
 import io.quorate.testkit.history.Application.Habits;
 import io.quorate.testkit.history.Application.Style;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +46,7 @@ final class History implements AutoCloseable {
     private static final int MAX_PARTITIONS = 5;
     private static final String LASTING = "lasting";
     private static final String PASSING = "passing";
+    private static final String DEAD = "dead";
     /** Longer than the wait for a first assignment, and than a short processing timeout. */
     private static final Duration LONGEST_LULL = Duration.ofMillis(700);
 
@@ -62,6 +68,8 @@ final class History implements AutoCloseable {
     private final List<String> story = new ArrayList<>();
     private QuorateClient operator = QuorateClient.connect(cluster.uri());
 
+    private long deadLettersRead;
+
     History(long seed) {
         random = new SplittableRandom(seed);
     }
@@ -72,6 +80,7 @@ final class History implements AutoCloseable {
     }
 
     void play() {
+        operator.admin().createTopic(DEAD, 1, 0);
         create(LASTING);
         create(PASSING);
         append();
@@ -96,7 +105,7 @@ final class History implements AutoCloseable {
 
     private void happen() {
         Group group = oneOf(groups);
-        switch (random.nextInt(20)) {
+        switch (random.nextInt(22)) {
             case 0, 1, 2, 3 -> append();
             case 4, 5, 6, 7 -> start(group);
             case 8, 9 -> {
@@ -120,6 +129,11 @@ final class History implements AutoCloseable {
             case 15, 16 -> grow(oneOf(topics()));
             case 17 -> deleteOrCreate();
             case 18 -> trim();
+            case 19 -> toOneOf(group, "pauses or resumes", Application::pauseOrResume);
+            case 20 -> {
+                toOneOf(group, "seeks back", Application::rewind);
+                append();
+            }
             default -> breakConnections(oneOf(cluster.nodes()));
         }
     }
@@ -131,8 +145,14 @@ final class History implements AutoCloseable {
                 .withProcessingTimeout(oneOf(List.of(Duration.ofMillis(300), Duration.ofMinutes(5))));
         Habits habits = new Habits(oneOf(List.of(Style.values())), random.nextBoolean(), random.nextBoolean());
         config = random.nextInt(4) == 0 ? config.withInstanceId("static") : config;
+        if (habits.style().takesSingleRecords()) {
+            config = config.withParallelism(oneOf(List.of(1, 4, 4)));
+            config = oneOf(policies(group)).map(config::withFailurePolicy).orElse(config);
+        }
         story.add("member " + group.applications().size() + " of " + group.name() + " starts: " + habits + ", "
-                + config.commitMode() + ", " + config.instanceId().orElse("dynamic"));
+                + config.commitMode() + ", " + config.instanceId().orElse("dynamic") + ", " + config.parallelism()
+                + " handlers, "
+                + config.failurePolicy().map(FailurePolicy::action));
         try {
             open(group, config, habits);
         } catch (QuorateException e) {
@@ -141,6 +161,18 @@ final class History implements AutoCloseable {
             }
             story.add("it could not: " + e.getMessage());
         }
+    }
+
+    private static List<Optional<FailurePolicy>> policies(Group group) {
+        Duration backoff = Duration.ofMillis(15);
+        FailurePolicy skip = FailurePolicy.skip()
+                .withListener((record, cause, attempts) -> group.ledger().onProcessed(record));
+        return List.of(
+                Optional.empty(),
+                Optional.of(FailurePolicy.stop().withBackoff(backoff, backoff)),
+                Optional.of(skip.withBackoff(backoff, backoff)),
+                Optional.of(FailurePolicy.deadLetter(DEAD).withBackoff(backoff, backoff)),
+                Optional.of(FailurePolicy.deadLetter(DEAD).withAttempts(1).withTimeToLive(Duration.ofSeconds(1))));
     }
 
     private void open(Group group, ConsumerConfig config, Habits habits) {
@@ -166,7 +198,16 @@ final class History implements AutoCloseable {
     private void append() {
         for (TopicPartition partition : List.copyOf(ends.keySet())) {
             if (random.nextInt(3) > 0) {
-                List<LogRecord> records = Collections.nCopies(1 + random.nextInt(12), LogRecord.of(new byte[1]));
+                // The value tells the dead letters of a deleted topic from those of its successor.
+                long groupId = operator.admin()
+                        .describeTopic(partition.topic())
+                        .partitions()
+                        .get(partition.partition())
+                        .groupId();
+                byte[] value = ByteBuffer.allocate(Long.BYTES).putLong(groupId).array();
+                List<LogRecord> records = random.ints(1 + random.nextInt(12), 0, 4)
+                        .mapToObj(key -> LogRecord.of(new byte[] {(byte) key}, value))
+                        .toList();
                 try (PartitionWriter writer =
                         operator.writer(partition.topic(), partition.partition(), ProducerConfig.DEFAULT)) {
                     writer.append(records).join();
@@ -238,8 +279,23 @@ final class History implements AutoCloseable {
 
     private List<GroupPosition> check(Group group) {
         List<GroupPosition> positions = operator.groups().offsets(group.name(), topics().toArray(String[]::new));
+        readDeadLetters();
         group.ledger().check(positions, ends::get);
         return positions;
+    }
+
+    private void readDeadLetters() {
+        ReaderConfig unread = ReaderConfig.fromStart().withPosition(Position.offset(deadLettersRead));
+        try (Reader reader = operator.reader(DEAD, 0, unread)) {
+            while (!reader.isFinished()) {
+                for (ReceivedRecord record : reader.poll(Duration.ofSeconds(1))) {
+                    DeadLetter letter = DeadLetter.from(record).orElseThrow();
+                    long groupId = ByteBuffer.wrap(record.value()).getLong();
+                    groups.forEach(group -> group.ledger().onDeadLetter(letter, groupId));
+                    deadLettersRead++;
+                }
+            }
+        }
     }
 
     private boolean isAtEnd(GroupPosition at) {

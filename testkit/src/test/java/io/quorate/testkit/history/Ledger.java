@@ -4,6 +4,7 @@ package io.quorate.testkit.history;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.quorate.client.consumer.ConsumedRecord;
+import io.quorate.client.consumer.DeadLetter;
 import io.quorate.client.consumer.Gap;
 import io.quorate.client.consumer.GroupPosition;
 import io.quorate.client.consumer.TopicPartition;
@@ -35,6 +36,13 @@ final class Ledger {
         processed.computeIfAbsent(record.groupId(), id -> new BitSet()).set((int) record.offset());
     }
 
+    /** The record's dead letter was read from its topic. */
+    synchronized void onDeadLetter(DeadLetter letter, long groupId) {
+        if (letter.group().orElseThrow().equals(group)) {
+            processed.computeIfAbsent(groupId, id -> new BitSet()).set((int) letter.offset());
+        }
+    }
+
     synchronized void onGap(Gap gap) {
         gaps.add(gap);
     }
@@ -44,7 +52,7 @@ final class Ledger {
         gaps.removeIf(gap -> gap.partition().topic().equals(topic));
     }
 
-    /** Fails if a commit passes a record that no application has processed or was told of. Nobody may append meanwhile. */
+    /** Fails if a commit passes a record that no application has processed, given up or was told of. Nobody may append meanwhile. */
     synchronized void check(List<GroupPosition> positions, ToLongFunction<TopicPartition> endOf) {
         for (GroupPosition at : positions) {
             if (at.commit().isEmpty()) {

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka;
+
+import static io.quorate.kafka.RawFetch.append;
+import static io.quorate.kafka.RawFetch.at;
+import static io.quorate.kafka.RawFetch.batch;
+import static io.quorate.kafka.RawFetch.call;
+import static io.quorate.kafka.RawFetch.error;
+import static io.quorate.kafka.RawFetch.fetch;
+import static io.quorate.kafka.RawFetch.offsets;
+import static io.quorate.kafka.RawFetch.only;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.live.Await;
+import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestClusterConfig;
+import io.quorate.testkit.TestNode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("kafka")
+@DisplayName("A reader with client.rack")
+class FetchInZoneTest {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final List<byte[]> ONE = List.of(batch(10, 1));
+
+    private static TestCluster cluster;
+
+    @BeforeAll
+    static void start() {
+        cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withZones("zone-1", "zone-2", "zone-3"));
+    }
+
+    @AfterEach
+    void restore() {
+        cluster.restore();
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    private static TestNode followerOfNew(String topic) {
+        cluster.createTopic(topic, 1);
+        append(cluster, topic, 0, ONE);
+        int leader = cluster.leader(topic, 0).id();
+        int follower = leader % 3 + 1;
+        // The winner of the first election becomes the preferred leader. Otherwise it would hand over during the test.
+        cluster.client().admin().movePartition(topic, 0, List.of(leader, follower, follower % 3 + 1));
+        Await.until(
+                "node " + leader + " leads",
+                LIMIT,
+                () -> cluster.leader(topic, 0).id() == leader);
+        return cluster.node(follower);
+    }
+
+    private static String zoneOf(TestNode node) {
+        return "zone-" + node.id();
+    }
+
+    private static PartitionData fetchFrom(RawClient node, String rack, String topic, long offset) {
+        return only(call(node, fetch(topic, at(0, offset)).setRackId(rack)));
+    }
+
+    private static List<Long> poll(KafkaConsumer<String, String> consumer, int count) {
+        List<Long> offsets = new ArrayList<>();
+        long untilNanos = System.nanoTime() + LIMIT.toNanos();
+        while (offsets.size() < count && System.nanoTime() - untilNanos < 0) {
+            consumer.poll(Duration.ofMillis(50)).forEach(record -> offsets.add(record.offset()));
+        }
+        return offsets;
+    }
+
+    @Test
+    @DisplayName("sees the zones as the racks of the brokers")
+    void racks() {
+        List<String> zones = List.of("zone-1", "zone-2", "zone-3");
+        try (RawClient client = new RawClient(cluster.node(1).kafkaAddress())) {
+            assertEquals(
+                    zones,
+                    client.call(new MetadataRequestData(), 12, MetadataResponseData.class).brokers().stream()
+                            .map(MetadataResponseData.MetadataResponseBroker::rack)
+                            .toList());
+            assertEquals(
+                    zones,
+                    client
+                            .call(new DescribeClusterRequestData(), 1, DescribeClusterResponseData.class)
+                            .brokers()
+                            .stream()
+                            .map(DescribeClusterResponseData.DescribeClusterBroker::rack)
+                            .toList());
+        }
+    }
+
+    @Test
+    @DisplayName("is sent to the replica in its zone, and is served by the leader if it comes back")
+    void redirected() {
+        TestNode follower = followerOfNew("sent");
+        TestNode leader = cluster.leader("sent", 0);
+        try (RawClient client = new RawClient(leader.kafkaAddress())) {
+            for (String rack : List.of("", "elsewhere", zoneOf(leader))) {
+                assertEquals(List.of(0L), offsets(fetchFrom(client, rack, "sent", 0)), rack);
+            }
+            assertEquals(Errors.OFFSET_OUT_OF_RANGE, error(fetchFrom(client, zoneOf(follower), "sent", 9)));
+
+            PartitionData sent = fetchFrom(client, zoneOf(follower), "sent", 0);
+            PartitionData back = fetchFrom(client, zoneOf(follower), "sent", 0);
+
+            assertEquals(follower.id(), sent.preferredReadReplica());
+            assertEquals(List.of(), offsets(sent));
+            assertEquals(-1, back.preferredReadReplica());
+            assertEquals(List.of(0L), offsets(back));
+        }
+    }
+
+    @Test
+    @DisplayName("is served by a follower only in that follower's zone, and never told there that its offset is wrong")
+    void follower() {
+        TestNode follower = followerOfNew("near");
+        try (RawClient client = new RawClient(follower.kafkaAddress())) {
+            assertEquals(Errors.NOT_LEADER_OR_FOLLOWER, error(fetchFrom(client, "", "near", 0)));
+            assertEquals(Errors.NOT_LEADER_OR_FOLLOWER, error(fetchFrom(client, "elsewhere", "near", 0)));
+            assertEquals(Errors.NOT_LEADER_OR_FOLLOWER, error(fetchFrom(client, zoneOf(follower), "near", 9)));
+
+            assertEquals(List.of(0L), offsets(fetchFrom(client, zoneOf(follower), "near", 0)));
+        }
+    }
+
+    @Test
+    @DisplayName("that is Kafka's consumer reads in its zone, and misses nothing when that replica is cut off")
+    void consumer() {
+        TestNode follower = followerOfNew("orders");
+        try (KafkaConsumer<String, String> consumer =
+                RawFetch.consumer(cluster, "orders", Map.of("client.rack", zoneOf(follower)))) {
+            assertEquals(List.of(0L), poll(consumer, 1));
+            assertTrue(consumer.metrics().entrySet().stream()
+                    .anyMatch(metric -> metric.getKey().name().equals("preferred-read-replica")
+                            && metric.getValue().metricValue().equals(follower.id())));
+
+            follower.isolate();
+            append(cluster, "orders", 0, ONE);
+
+            assertEquals(List.of(1L), poll(consumer, 1));
+        }
+    }
+}

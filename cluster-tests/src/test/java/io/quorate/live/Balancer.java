@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.live;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** A TCP load balancer on loopback. It gives each connection to the next of its nodes, whether that is up or not. */
+final class Balancer implements AutoCloseable {
+    private final ServerSocket port = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    private final Executor threads = task -> new Thread(task, "balancer").start();
+    private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+    private final AtomicLong bytes = new AtomicLong();
+
+    Balancer(List<String> nodes) throws IOException {
+        threads.execute(() -> {
+            for (int turn = 0; !port.isClosed(); turn++) {
+                acceptFor(nodes.get(turn % nodes.size()));
+            }
+        });
+    }
+
+    String address() {
+        return "127.0.0.1:" + port.getLocalPort();
+    }
+
+    /** The bytes that have passed, in both directions together. */
+    long bytes() {
+        return bytes.get();
+    }
+
+    void dropConnections() {
+        sockets.forEach(this::drop);
+    }
+
+    private void acceptFor(String address) {
+        Socket node = new Socket();
+        try {
+            Socket client = port.accept();
+            sockets.add(client);
+            sockets.add(node);
+            try {
+                int number = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
+                node.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), number));
+            } finally {
+                threads.execute(() -> copy(client, node));
+                threads.execute(() -> copy(node, client));
+            }
+        } catch (IOException closedOrDown) {
+            drop(node);
+        }
+    }
+
+    private void copy(Socket from, Socket to) {
+        try (from;
+                to) {
+            to.setTcpNoDelay(true);
+            byte[] buffer = new byte[64 << 10];
+            for (int read; (read = from.getInputStream().read(buffer)) >= 0; ) {
+                bytes.addAndGet(read);
+                to.getOutputStream().write(buffer, 0, read);
+            }
+        } catch (IOException broken) {
+            drop(from);
+        }
+    }
+
+    private void drop(Socket socket) {
+        sockets.remove(socket);
+        try {
+            socket.close();
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        port.close();
+        dropConnections();
+    }
+}
