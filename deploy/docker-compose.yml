@@ -3,6 +3,7 @@
 # advertises, so its address means the same inside and outside. Peers reach each other by service name.
 # HTTP, health and metrics are at 127.0.0.1:7600, 7601 and 7602.
 # Kafka's clients use 127.0.0.1:19092, 19093 and 19094, so a Kafka on this machine can keep its port.
+# With `--profile monitoring` before `up`, Prometheus is at 127.0.0.1:9090 and Grafana at 127.0.0.1:3000.
 # Nothing here is encrypted or authenticated, so ports are published on the loopback interface only.
 # docker-compose.secure.yml has TLS and logins.
 
@@ -27,6 +28,14 @@ x-environment: &environment
   QUORATE_CLUSTER_NODES: 1@n1:7500,2@n2:7500,3@n3:7500
   QUORATE_PEER_LISTEN: 0.0.0.0:7500
   QUORATE_HTTP_LISTEN: 0.0.0.0:7600
+  QUORATE_METRICS_LISTEN: 0.0.0.0:7700
+
+x-monitor: &monitor
+  profiles: [monitoring]
+  restart: unless-stopped
+  networks: [quorate]
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
 
 services:
   n1:
@@ -62,6 +71,36 @@ services:
     ports: ["127.0.0.1:7402:7402", "127.0.0.1:7602:7600", "127.0.0.1:19094:19094"]
     volumes: ["n3:/var/lib/quorate"]
 
+  prometheus:
+    <<: *monitor
+    image: prom/prometheus:v3.5.0
+    command: [--config.file=/etc/prometheus/prometheus.yaml, --storage.tsdb.path=/prometheus]
+    ports: ["127.0.0.1:9090:9090"]
+    volumes: ["prometheus:/prometheus", "./monitoring:/etc/prometheus:ro,z"]
+
+  grafana:
+    <<: *monitor
+    image: grafana/grafana:12.1.1
+    environment:
+      # Everybody may look, and nobody can log in.
+      GF_AUTH_ANONYMOUS_ENABLED: "true"
+      GF_AUTH_BASIC_ENABLED: "false"
+      GF_AUTH_DISABLE_LOGIN_FORM: "true"
+      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/cluster.json
+      # Grafana calls nobody but Prometheus.
+      GF_ANALYTICS_REPORTING_ENABLED: "false"
+      GF_ANALYTICS_CHECK_FOR_UPDATES: "false"
+      GF_ANALYTICS_CHECK_FOR_PLUGIN_UPDATES: "false"
+      GF_NEWS_NEWS_FEED_ENABLED: "false"
+      GF_PLUGINS_PREINSTALL_DISABLED: "true"
+      GF_PLUGINS_PUBLIC_KEY_RETRIEVAL_DISABLED: "true"
+      GF_SECURITY_DISABLE_GRAVATAR: "true"
+    ports: ["127.0.0.1:3000:3000"]
+    volumes:
+      - ./monitoring/dashboards:/etc/grafana/dashboards:ro,z
+      - ./monitoring/grafana/dashboards.yaml:/etc/grafana/provisioning/dashboards/quorate.yaml:ro,z
+      - ./monitoring/grafana/datasources.yaml:/etc/grafana/provisioning/datasources/quorate.yaml:ro,z
+
 networks:
   quorate: {}
 
@@ -69,3 +108,4 @@ volumes:
   n1: {}
   n2: {}
   n3: {}
+  prometheus: {}

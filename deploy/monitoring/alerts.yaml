@@ -1,0 +1,241 @@
+# Prometheus's alerts for Quorate; see docs/guides/monitoring.md.
+# Each cluster needs a scrape job of its own, whose name begins with "quorate".
+# runbook_url is a path in the source tree and in the release archive. console is a path at a node's HTTP port.
+groups:
+  - name: quorate-availability
+    rules:
+      - alert: QuorateAllNodesDown
+        expr: max by (job) (up{job=~"quorate.*"}) == 0 or absent(up{job=~"quorate.*"})
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Prometheus reaches no node of the cluster {{ $labels.job }}.
+          runbook_url: docs/guides/monitoring.md#all-nodes-are-down
+
+      - alert: QuorateMajorityLost
+        expr: max by (job) (quorate_registry_leader_id) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: No node of {{ $labels.job }} knows a leader of the registry, so a majority of the nodes is probably missing.
+          runbook_url: docs/guides/repairs.md#a-lost-majority
+          console: /console/
+
+      # A node that is cut off knows no leaders at all, so only nodes that hear the registry's leader count.
+      - alert: QuoratePartitionWithoutLeader
+        expr: min by (job) (quorate_partitions_without_leader and quorate_registry_leader_id > 0) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} partitions of {{ $labels.job }} have no leader and take no appends.'
+          runbook_url: docs/guides/monitoring.md#a-partition-has-no-leader
+          console: /console/#/topics
+
+      - alert: QuorateNoSpareReplica
+        expr: sum by (job) (quorate_partitions_without_spare) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: One more failure stops the appends to {{ $value }} partitions of {{ $labels.job }}.
+          runbook_url: docs/guides/monitoring.md#a-node-is-down
+          console: /console/#/nodes
+
+      - alert: QuorateNodeDown
+        expr: max by (job, peer) (quorate_peer_up) == 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: No other node of {{ $labels.job }} hears node {{ $labels.peer }}.
+          runbook_url: docs/guides/monitoring.md#a-node-is-down
+          console: /console/#/nodes/{{ $labels.peer }}
+
+      - alert: QuorateNodeNotScraped
+        expr: up{job=~"quorate.*"} == 0 and on (job) max by (job) (up) == 1
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: Prometheus cannot scrape {{ $labels.instance }}.
+          runbook_url: docs/guides/monitoring.md#a-node-is-down
+          console: /console/#/nodes
+
+      - alert: QuorateNodeNotAdmitted
+        expr: quorate_admitted == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} runs, but takes no part in the cluster.'
+          runbook_url: docs/guides/monitoring.md#a-node-is-not-admitted
+          console: /console/#/nodes
+
+      # The registry elects too, hence the 1.
+      - alert: QuorateFrequentElections
+        expr: sum by (job) (increase(quorate_leaderships_total[15m])) / max by (job) (quorate_partitions + 1) > 4
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The partitions of {{ $labels.job }} have changed their leader more than four times in 15 minutes, on average.
+          runbook_url: docs/guides/monitoring.md#leaders-change-often
+          console: /console/#/timeline
+
+  - name: quorate-storage
+    rules:
+      - alert: QuorateDiskFull
+        expr: quorate_disk_full > 0
+        labels: { severity: critical }
+        annotations:
+          summary: The disk of {{ $labels.instance }} is too full for appends.
+          runbook_url: docs/guides/repairs.md#a-full-disk
+          console: /console/#/nodes
+
+      - alert: QuorateDiskFillsUp
+        expr: predict_linear(quorate_disk_free_bytes[1h], 4 * 3600) < 256 * 2^20
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The disk of {{ $labels.instance }} will be full within four hours.
+          runbook_url: docs/guides/repairs.md#a-full-disk
+          console: /console/#/topics
+
+      - alert: QuorateDiskHangs
+        expr: quorate_disk_stalled > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The disk of {{ $labels.instance }} does not answer.
+          runbook_url: docs/guides/repairs.md#a-disk-that-hangs
+          console: /console/#/nodes
+
+      - alert: QuorateReplicaFailed
+        expr: quorate_replicas{role="failed"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} replicas on {{ $labels.instance }} have failed.'
+          runbook_url: docs/guides/repairs.md#a-damaged-replica
+          console: /console/#/nodes
+
+      - alert: QuorateReplicaDamaged
+        expr: quorate_replicas{role="quarantined"} > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} damaged replicas on {{ $labels.instance }} are still not repaired.'
+          runbook_url: docs/guides/monitoring.md#a-replica-stays-damaged
+          console: /console/#/nodes
+
+  - name: quorate-speed
+    rules:
+      - alert: QuorateSlowFlushes
+        expr: histogram_quantile(0.99, rate(quorate_flush_seconds_bucket[5m])) > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: One flush in a hundred on {{ $labels.instance }} takes longer than half a second.
+          runbook_url: docs/guides/monitoring.md#appends-are-slow
+          console: /console/#/nodes
+
+      - alert: QuorateSlowAppends
+        expr: histogram_quantile(0.99, rate(quorate_append_seconds_bucket[5m])) > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: One append in a hundred at {{ $labels.instance }} takes longer than half a second.
+          runbook_url: docs/guides/monitoring.md#appends-are-slow
+          console: /console/
+
+      - alert: QuorateFollowerLags
+        expr: max by (job, peer) (quorate_follower_lag_seconds) > 30
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.peer }} of {{ $labels.job }} stays behind its leaders.
+          runbook_url: docs/guides/monitoring.md#a-follower-lags
+          console: /console/#/nodes/{{ $labels.peer }}
+
+      # The maximum over instances lets the coordinator move.
+      - alert: QuorateGroupLagGrows
+        expr: max by (job, group) (quorate_group_lag_records) > 1000 + max by (job, group) (quorate_group_lag_records offset 15m)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The consumer group {{ $labels.group }} of {{ $labels.job }} falls further and further behind.
+          runbook_url: docs/guides/monitoring.md#a-consumer-group-falls-behind
+          console: /console/#/groups
+
+  - name: quorate-process
+    rules:
+      - alert: QuorateLoopDelayed
+        expr: rate(quorate_loop_delay_seconds_sum[5m]) > 0.25
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The event loop of {{ $labels.instance }} is late for more than a quarter of the time.
+          runbook_url: docs/guides/monitoring.md#a-node-is-overloaded
+          console: /console/#/nodes
+
+      - alert: QuorateHeapNearlyFull
+        expr: jvm_memory_pool_collection_used_bytes{job=~"quorate.*", pool=~"Tenured Gen|.*Old Gen"} / (jvm_memory_pool_max_bytes > 0) > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The heap of {{ $labels.instance }} stays nearly full after a collection.
+          runbook_url: docs/guides/monitoring.md#memory-or-files-run-out
+
+      - alert: QuorateFilesRunOut
+        expr: process_open_fds{job=~"quorate.*"} / process_max_fds > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has nearly as many files open as it may.'
+          runbook_url: docs/guides/monitoring.md#memory-or-files-run-out
+
+      - alert: QuorateClockWrong
+        expr: abs(quorate_clock_ahead_seconds) > 5
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The clock of {{ $labels.instance }} differs from the time of the cluster by {{ $value | humanizeDuration }}.
+          runbook_url: docs/guides/monitoring.md#a-clock-is-wrong
+          console: /console/#/nodes
+
+      - alert: QuorateUpgradeUnfinished
+        expr: max by (job) (quorate_feature_level_supported) > max by (job) (quorate_feature_level)
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: An upgrade of {{ $labels.job }} has been waiting for a node for an hour.
+          runbook_url: docs/guides/monitoring.md#an-upgrade-is-unfinished
+          console: /console/#/nodes
+
+  - name: quorate-security
+    rules:
+      - alert: QuorateCertificateExpires
+        expr: '(quorate_tls_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400'
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of {{ $labels.instance }}, or its authority, expires in {{ $value | humanizeDuration }}.
+          runbook_url: docs/guides/tls.md#renew-certificates
+          console: /console/#/nodes
+
+      - alert: QuorateTlsReloadFails
+        expr: quorate_tls_reload_failed > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot use its changed TLS files.'
+          runbook_url: docs/guides/monitoring.md#a-node-cannot-use-its-tls-files
+          console: /console/#/nodes
+
+      - alert: QuorateRightsStale
+        expr: quorate_security_stale > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} refuses clients, because it cannot confirm its users and rights.'
+          runbook_url: docs/guides/monitoring.md#a-node-cannot-confirm-its-rights
+          console: /console/#/nodes
+
+      - alert: QuorateAuditEventsDropped
+        expr: increase(quorate_audit_dropped_events_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has dropped events of the audit log.'
+          runbook_url: docs/guides/monitoring.md#audit-events-are-dropped
