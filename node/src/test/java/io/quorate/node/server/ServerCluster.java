@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.NodeSettings;
@@ -10,10 +14,12 @@ import io.quorate.node.testing.Await;
 import io.quorate.node.testing.FreePorts;
 import io.quorate.raft.RaftConfig;
 import io.quorate.raft.log.NodeId;
+import io.quorate.v1.AppendRequest;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.CreateTopicRequest;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.Partition;
 import io.quorate.v1.Topic;
 import io.quorate.v1.TopicServiceGrpc;
@@ -28,6 +34,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 
 /** Servers in this JVM on the loopback interface: real sockets, real files. */
 final class ServerCluster implements AutoCloseable {
@@ -147,7 +154,7 @@ final class ServerCluster implements AutoCloseable {
                 .describeCluster(DescribeClusterRequest.getDefaultInstance());
     }
 
-    /** Creates a topic, and waits until every running node knows a leader of each partition. */
+    /** Creates a topic, and waits until every running node knows a leader of each partition, and it takes appends. */
     Topic createTopic(String name, int partitions) {
         Await.until("a metadata leader", () -> metadataLeader() != 0);
         Topic created = TopicServiceGrpc.newBlockingStub(channel(metadataLeader()))
@@ -163,7 +170,29 @@ final class ServerCluster implements AutoCloseable {
                                 .filter(partition -> servers.containsKey(partition.getLeaderId()))
                                 .count()
                         == partitions));
+        IntStream.range(0, partitions)
+                .forEach(partition -> Await.until(
+                        "the leader of " + name + "/" + partition + " takes appends",
+                        () -> looksAtBatches(name, partition)));
         return created;
+    }
+
+    /**
+     * A leader is named before it has applied its first entry, and before a new node has compared its clock. Only
+     * afterwards does it look at a batch. This one is corrupt, so that the log stays empty.
+     */
+    private boolean looksAtBatches(String topic, int partition) {
+        ManagedChannel leader = channel(leaderOf(topic, partition));
+        AppendRequest corrupt = AppendRequest.newBuilder()
+                .setTopic(topic)
+                .setPartition(partition)
+                .setBatch(ByteString.copyFromUtf8("no batch"))
+                .build();
+        return leader != null
+                && assertThrows(StatusRuntimeException.class, () -> LogServiceGrpc.newBlockingStub(leader)
+                                .append(corrupt))
+                        .getMessage()
+                        .contains("CORRUPT_BATCH");
     }
 
     int leaderOf(String topic, int partition) {
