@@ -64,7 +64,9 @@ final class LiveNode extends Channel {
 
     private void keepChoosing() {
         loop.schedule(CHECK_INTERVAL.toNanos(), this::keepChoosing);
-        choose();
+        if (link.isPresent()) {
+            choose();
+        }
     }
 
     /** Keeps the present node if it can. Otherwise it takes the oldest process, since a new one may not listen yet. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.report;
 
+import com.google.protobuf.Empty;
 import io.quorate.internal.v1.GroupReport;
 import io.quorate.internal.v1.LogPlace;
 import io.quorate.internal.v1.LogReport;
@@ -46,6 +47,9 @@ public final class Reporter {
     public static final ProtobufKind<ReportRequest, NodeReport> KIND =
             new ProtobufKind<>(10, ReportRequest.parser(), NodeReport.parser());
 
+    /** Asks for nothing. Even the shortest report takes a millisecond, since its code runs too rarely to be compiled. */
+    public static final ProtobufKind<Empty, Empty> PING = new ProtobufKind<>(11, Empty.parser(), Empty.parser());
+
     /** Limits the memory of the reports under way, which may wait for a disk that hangs. */
     private static final int MAX_PROBES = 64;
 
@@ -75,6 +79,7 @@ public final class Reporter {
         KIND.register(
                 node.questions(),
                 (request, answer) -> loop.run(() -> report(request, report -> answer.accept(new Result.Ok<>(report)))));
+        PING.register(node.questions(), (ping, answer) -> answer.accept(new Result.Ok<>(ping)));
     }
 
     /** Empty unless the node is admitted. */

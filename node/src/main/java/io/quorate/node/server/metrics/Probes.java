@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server.metrics;
 
-import io.quorate.internal.v1.ReportRequest;
+import com.google.protobuf.Empty;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.report.Reporter;
 import io.quorate.node.cluster.report.Sources;
@@ -52,10 +52,10 @@ public final class Probes {
                 .forEach(peer -> ask(parts, peer)));
     }
 
-    /** Asks for the shortest report. It travels with the entries, so it also waits in their queues. */
+    /** The question travels with the entries, so it also waits in their queues. */
     private void ask(Sources parts, NodeId peer) {
         long sentNanos = loop.clock().nanoTime();
-        parts.questions().ask(peer, Reporter.KIND.question(ReportRequest.getDefaultInstance()), 0, answer -> {
+        parts.questions().ask(peer, Reporter.PING.question(Empty.getDefaultInstance()), 0, answer -> {
             // A timeout counts too, if the peer is still heard. Otherwise the slowest peers would look fast.
             if (answer instanceof Result.Ok || parts.peers().takesPart(peer)) {
                 metrics.onRoundTrip(peer, loop.clock().nanoTime() - sentNanos);
