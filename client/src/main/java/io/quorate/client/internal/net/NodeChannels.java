@@ -10,6 +10,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
 import io.quorate.wire.RecordBatch;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,6 +50,9 @@ final class NodeChannels {
     private static final long KEEP_ALIVE_SECONDS = 20;
     /** Shorter than the time after which firewalls silently drop idle connections. */
     private static final Duration LONGEST_IDLE = Duration.ofSeconds(20);
+
+    /** HTTP/2 hands the socket no more than this at a time. More saves system calls, and delays other calls. */
+    private static final WriteBufferWaterMark WRITE_BYTES = new WriteBufferWaterMark(128 << 10, 256 << 10);
 
     private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
     /** Nodes send a sign of life on every lasting call every two seconds. */
@@ -167,6 +171,7 @@ final class NodeChannels {
                 // Shorter than the delivery timeout: if this address swallows packets, another one may still lead to
                 // the node in time.
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
+                .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BYTES)
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .flowControlWindow(windowBytes)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)

@@ -7,6 +7,7 @@ import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.ReflectiveChannelFactory;
+import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
 import io.quorate.node.protocol.rpc.GrpcServers;
 import io.quorate.node.protocol.rpc.NetworkThread;
 import io.quorate.node.protocol.rpc.forward.PeerChannels;
@@ -27,6 +28,9 @@ final class Dialer {
     /** Above the largest batch that any topic may hold. */
     private static final int MAX_FORWARDED_RESPONSE_BYTES = 65 << 20;
 
+    /** HTTP/2 hands the socket no more than this at a time. Netty's 64 KiB would need more system calls. */
+    private static final WriteBufferWaterMark WRITE_BYTES = new WriteBufferWaterMark(256 << 10, 512 << 10);
+
     private final EventLoop loop;
     private final NetworkThread network;
     private final NodeTls tls;
@@ -43,7 +47,7 @@ final class Dialer {
 
     /** A channel for one stream of peer messages. */
     ManagedChannel forPeer(NodeId peer, String address) {
-        return open(channelTo(peer, address));
+        return open(channelTo(peer, address).withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BYTES));
     }
 
     /** A channel for forwarded requests. */

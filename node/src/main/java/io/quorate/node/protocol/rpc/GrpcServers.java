@@ -3,6 +3,8 @@ package io.quorate.node.protocol.rpc;
 
 import io.grpc.ServerCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.quorate.node.door.quota.Quotas;
 import io.quorate.node.door.stream.UnreadBudget;
 import java.net.SocketAddress;
@@ -45,6 +47,10 @@ public final class GrpcServers {
 
     private static final int RESET_WINDOW_SECONDS = 30;
 
+    /** Reads grow up to 256 KiB under load. With Netty's 64 KiB, most checked frames would lie in two buffers. */
+    private static final AdaptiveRecvByteBufAllocator PEER_READS =
+            new AdaptiveRecvByteBufAllocator(64, 2 << 10, 256 << 10);
+
     private GrpcServers() {}
 
     /**
@@ -68,6 +74,7 @@ public final class GrpcServers {
     public static NettyServerBuilder forPeers(
             SocketAddress address, ServerCredentials port, NetworkThread network, int maxBatchBytes) {
         return common(address, port, network)
+                .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, PEER_READS)
                 .maxInboundMessageSize(
                         Math.addExact(Math.max(maxBatchBytes, MAX_PEER_FRAME_BYTES), MESSAGE_MARGIN_BYTES))
                 // Half of the peers' ping interval, because their clocks may run differently.
