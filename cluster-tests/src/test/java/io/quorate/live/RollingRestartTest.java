@@ -87,6 +87,22 @@ class RollingRestartTest {
         assertTrue((outcome.output() + outcome.errors()).contains(text), outcome::toString);
     }
 
+    /**
+     * For a question about the present state. Its answer is no for a moment whenever a leadership moves, and each drain
+     * and its end move some. A health check is also up to 100 ms old.
+     */
+    private static void awaitAnswer(int exitCode, String text, String... question) {
+        Await.until("quorate " + String.join(" ", question) + " says: " + text, LIMIT, () -> {
+            Outcome outcome = quorate(question);
+            if (outcome.exitCode() == ExitCode.UNHEALTHY
+                    && !(exitCode == ExitCode.UNHEALTHY && outcome.output().contains(text))) {
+                throw new IllegalStateException(outcome.toString());
+            }
+            assertEnds(exitCode, text, outcome);
+            return true;
+        });
+    }
+
     private static LiveCluster.Node askedBy(CompletableFuture<Outcome> restart) {
         return Await.value("the command for a node", LIMIT, () -> {
             assertFalse(restart.isDone(), () -> restart.join().toString());
@@ -98,7 +114,7 @@ class RollingRestartTest {
 
     /** Ends the command first, as a service manager may. Kills, so that only the drain can spare the writer. */
     private static int restart(LiveCluster.Node node) throws IOException {
-        assertEnds(ExitCode.OK, "node " + node.id() + " can stop", quorate("node", "can-stop", "" + node.id()));
+        awaitAnswer(ExitCode.OK, "node " + node.id() + " can stop", "node", "can-stop", "" + node.id());
         Files.delete(directory.resolve("asked-" + node.id()));
         node.process().kill();
         node.start();
@@ -120,13 +136,15 @@ class RollingRestartTest {
                     ExitCode.PRECONDITION,
                     "another command is restarting the cluster, and is at node " + asked.id(),
                     quorate("cluster", "restart", "--resume", "--exec", ASK));
-            assertEnds(
+            awaitAnswer(
                     ExitCode.UNHEALTHY,
                     "node " + asked.id() + " is drained",
-                    quorate("node", "can-stop", "" + (asked.id() % 3 + 1)));
+                    "node",
+                    "can-stop",
+                    "" + (asked.id() % 3 + 1));
             int first = restart(asked);
             assertEnds(ExitCode.FAILED, "ended with exit code 7", failing.join());
-            assertEnds(ExitCode.OK, "has caught up", quorate("health", "--caught-up", asked.clientAddress()));
+            awaitAnswer(ExitCode.OK, "has caught up", "health", "--caught-up", asked.clientAddress());
 
             CompletableFuture<Outcome> resumed = inBackground("cluster", "restart", "--resume", "--exec", ASK);
             int second = restart(askedBy(resumed));
@@ -154,7 +172,9 @@ class RollingRestartTest {
     @Test
     @DisplayName("runs no command for the next node while the last one has not started anew")
     void commandWithoutEffect() {
-        Outcome restart = quorate("cluster", "restart", "--exec", "true {id}", "--wait", 2 * Await.PATIENCE + "s");
+        // The short limit holds for every step, so the cluster must have settled first.
+        awaitAnswer(ExitCode.OK, "can stop", "node", "can-stop", "1");
+        Outcome restart = quorate("cluster", "restart", "--exec", "true {id}", "--wait", 4 * Await.PATIENCE + "s");
 
         assertEnds(ExitCode.UNAVAILABLE, "still runs its old process", restart);
         assertEquals(
@@ -167,7 +187,7 @@ class RollingRestartTest {
                 restart.output().substring("node ".length(), restart.output().indexOf(':'));
         assertEnds(ExitCode.OK, "node " + node + " is drained after", quorate("node", "drain", node));
         assertEnds(ExitCode.OK, "may lead again", quorate("node", "undrain", node));
-        assertEnds(ExitCode.OK, "can stop", quorate("node", "can-stop", "" + (Integer.parseInt(node) % 3 + 1)));
+        awaitAnswer(ExitCode.OK, "can stop", "node", "can-stop", "" + (Integer.parseInt(node) % 3 + 1));
     }
 
     @Test
@@ -184,9 +204,12 @@ class RollingRestartTest {
                     quorate("cluster", "resize", "4", "--peer", peer, "--wait", "1ms"));
             fourth.start();
 
-            assertEnds(ExitCode.OK, "[1, 2, 3, 4]", quorate("cluster", "resize", "4", "--peer", peer));
+            Outcome grown = quorate("cluster", "resize", "4", "--peer", peer);
+            assertEnds(ExitCode.OK, "[1, 2, 3, 4]", grown);
             assertEquals(List.of(), client.admin().rebalance(true).moves());
-            assertEnds(ExitCode.OK, "node 4 is removed", quorate("cluster", "resize", "3"));
+            Outcome shrunk = quorate("cluster", "resize", "3");
+            assertEnds(ExitCode.OK, "node 4 is removed", shrunk);
+            LOG.info("{}{}", grown.errors(), shrunk.errors());
             assertEnds(ExitCode.OK, "[1, 2, 3]", quorate("cluster", "resize", "3"));
 
             Await.until("the client sees three nodes", LIMIT, () -> List.of(1, 2, 3)

@@ -330,6 +330,7 @@ final class AdmittedNode {
                 description::topic,
                 description::withLag,
                 groups::coordinators,
+                balancer::isLeaving,
                 this::isWithdrawn);
     }
 

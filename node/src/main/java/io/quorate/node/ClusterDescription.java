@@ -103,6 +103,7 @@ final class ClusterDescription {
         TreeSet<NodeId> all = new TreeSet<>(settings.peerAddresses().keySet());
         all.addAll(metadata.registry().nodes().keySet());
         all.removeIf(node -> standing(node) == ClusterView.Standing.REMOVED);
+        Collection<NodeId> members = metadata.members();
         for (NodeId node : all) {
             nodes.add(new ClusterView.NodeView(
                     node.value(),
@@ -114,7 +115,8 @@ final class ClusterDescription {
                     peers.featureLevel(node),
                     trouble(node),
                     kafkaAddress(metadata.registry(), peers, node),
-                    peers.zoneOf(node, metadata.registry())));
+                    peers.zoneOf(node, metadata.registry()),
+                    members.contains(node)));
         }
         List<ClusterView.TopicView> topics = new ArrayList<>();
         List<ClusterView.TopicView> internalTopics = new ArrayList<>();

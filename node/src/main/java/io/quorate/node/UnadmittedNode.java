@@ -154,7 +154,8 @@ final class UnadmittedNode implements NodeApi {
                         peers.featureLevel(node),
                         node.equals(settings.nodeId()) ? why.get() : "",
                         node.equals(settings.nodeId()) ? settings.kafkaAddress() : "",
-                        node.equals(settings.nodeId()) ? settings.zone() : "")));
+                        node.equals(settings.nodeId()) ? settings.zone() : "",
+                        false)));
         ClusterView.GroupView metadata = new ClusterView.GroupView(
                 0,
                 "",

@@ -12,7 +12,9 @@ import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.Pause;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.grpc.DirectChannels;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.v1.ChangeClusterRequest;
 import io.quorate.v1.ChangeClusterResponse;
 import io.quorate.v1.CheckStopRequest;
@@ -73,9 +75,13 @@ final class ClusterCalls implements AutoCloseable {
         return view;
     }
 
-    /** A view also lists the nodes that only stand in {@code cluster.nodes}, as if they were members. */
+    /**
+     * A view also lists the nodes that only stand in {@code cluster.nodes}. An older release does not say which nodes
+     * are members, so votes and replicas count too.
+     */
     static boolean hasJoined(DescribeClusterResponse view, Node node) {
-        return view.getMetadata().getVotersList().contains(node.getNodeId())
+        return node.getMember()
+                || view.getMetadata().getVotersList().contains(node.getNodeId())
                 || ClusterSnapshot.topicsIn(view).stream()
                         .flatMap(topic -> topic.getPartitionsList().stream())
                         .anyMatch(partition -> partition.getReplicasList().contains(node.getNodeId()));
@@ -117,7 +123,7 @@ final class ClusterCalls implements AutoCloseable {
                         channels.to(address), MetadataUtils.newAttachHeadersInterceptor(headers)));
             } catch (StatusRuntimeException e) {
                 CliException error = translate(address, e);
-                if (error.exitCode() != ExitCode.UNAVAILABLE) {
+                if (error.exitCode() != ExitCode.UNAVAILABLE && !mayPass(e)) {
                     throw error;
                 }
                 // The refusal of a running node says more than the silence of another.
@@ -131,6 +137,14 @@ final class ClusterCalls implements AutoCloseable {
                 Pause.millis(RETRY_MILLIS);
             }
         }
+    }
+
+    /** A new cluster raises its feature level a moment after it is ready. A node that dies may leave half a frame. */
+    private static boolean mayPass(StatusRuntimeException e) {
+        return ErrorMapping.refusalOf(e.getStatus(), e.getTrailers())
+                .map(refusal ->
+                        refusal.reason() == Refusal.Reason.FEATURE_NOT_ENABLED && refusal.retryAfterMillis() > 0)
+                .orElse(e.getStatus().getCode() == Status.Code.INTERNAL);
     }
 
     private static CliException translate(String address, StatusRuntimeException e) {

@@ -8,9 +8,6 @@ import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.v1.AddNode;
 import io.quorate.v1.ChangeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
-import io.quorate.v1.Node;
-import io.quorate.v1.NodeStanding;
-import io.quorate.v1.NodeState;
 import io.quorate.v1.Rebalance;
 import io.quorate.v1.RemoveNode;
 import java.time.Duration;
@@ -89,27 +86,26 @@ public final class ClusterResizeVerb extends MaintenanceVerb {
     private void carryOut(ClusterCalls cluster, ResizePlan plan) {
         plan.added().forEach((node, address) -> {
             // An earlier resize may have begun to remove a node with this id.
-            await(() -> whyNotGone(cluster.describe(), node));
+            await(() -> ResizePlan.whyLeaving(cluster.describe(), node));
             terminal()
                     .error(cluster.change(ChangeClusterRequest.newBuilder()
                                     .setAddNode(
                                             AddNode.newBuilder().setNodeId(node).setPeerAddress(address)))
                             .getMessage());
         });
+        // All nodes begin to leave before the wait, so that no replica moves to a node that is about to go.
         for (int node : plan.removed()) {
             // A smaller cluster spares fewer nodes, so one that is down could cost the majority.
-            await(() -> whyNotAllUp(cluster.describe(), plan.staying()));
+            await(() -> plan.whyNotAllUp(cluster.describe()));
             cluster.change(ChangeClusterRequest.newBuilder()
                     .setRemoveNode(RemoveNode.newBuilder().setNodeId(node)));
-            step("node " + node + " is removed, and can be stopped", () -> whyNotGone(cluster.describe(), node));
         }
-        step("all nodes are members", () -> {
-            DescribeClusterResponse view = cluster.describe();
-            return whyNotAllUp(view, plan.staying()).or(() -> view.getNodesList().stream()
-                    .filter(node -> node.getStanding() == NodeStanding.NODE_STANDING_LEAVING)
-                    .findFirst()
-                    .flatMap(node -> whyNotGone(view, node.getNodeId())));
-        });
+        for (int node : plan.removed()) {
+            step(
+                    "node " + node + " is removed, and can be stopped",
+                    () -> ResizePlan.whyNotGone(cluster.describe(), node));
+        }
+        step("all nodes are members", () -> plan.whyNotReached(cluster.describe()));
         // A new metadata leader forgets the planned moves, so the plan is made again until it is empty.
         step("replicas and leaders are spread", () -> whyMoving(cluster.describe())
                 .or(() -> rebalance(cluster)));
@@ -123,35 +119,6 @@ public final class ClusterResizeVerb extends MaintenanceVerb {
 
     private void step(String outcome, Supplier<Optional<String>> obstacle) {
         terminal().error(outcome + " (" + await(obstacle) + ")");
-    }
-
-    private static Optional<String> whyNotGone(DescribeClusterResponse view, int id) {
-        return view.getNodesList().stream()
-                .filter(node -> node.getNodeId() == id && node.getStanding() == NodeStanding.NODE_STANDING_LEAVING)
-                .findFirst()
-                .map(node -> "node " + id + " is still leaving");
-    }
-
-    private static Optional<String> whyNotAllUp(DescribeClusterResponse view, List<Integer> staying) {
-        return staying.stream()
-                .flatMap(id -> view.getNodesList().stream()
-                        .filter(node -> node.getNodeId() == id)
-                        .findFirst()
-                        .map(node -> whyNotUp(view, node))
-                        .orElse(Optional.of("another command has removed node " + id))
-                        .stream())
-                .findFirst();
-    }
-
-    private static Optional<String> whyNotUp(DescribeClusterResponse view, Node node) {
-        String name = "node " + node.getNodeId();
-        if (node.getStanding() == NodeStanding.NODE_STANDING_ADDED) {
-            return Optional.of(name + " has not joined; start it with node.join on an empty directory");
-        }
-        boolean takesPart = node.getState() == NodeState.NODE_STATE_UP
-                && node.getStanding() == NodeStanding.NODE_STANDING_ACTIVE
-                && view.getMetadata().getVotersList().contains(node.getNodeId());
-        return takesPart ? Optional.empty() : Optional.of(name + " takes no part; quorate cluster status says why");
     }
 
     private static Optional<String> whyMoving(DescribeClusterResponse view) {

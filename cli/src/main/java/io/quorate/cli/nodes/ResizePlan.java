@@ -8,6 +8,7 @@ import io.quorate.node.config.HostPort;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Node;
 import io.quorate.v1.NodeStanding;
+import io.quorate.v1.NodeState;
 import io.quorate.v1.Topic;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,9 +36,7 @@ record ResizePlan(List<Integer> staying, SortedMap<Integer, String> added, List<
     /** @throws CliException if any of the changes is known to fail, so that none is begun */
     static ResizePlan of(DescribeClusterResponse view, int count, Optional<String> peer) {
         List<Node> members = view.getNodesList().stream()
-                .filter(node -> node.getStanding() == NodeStanding.NODE_STANDING_ADDED
-                        || node.getStanding() != NodeStanding.NODE_STANDING_LEAVING
-                                && ClusterCalls.hasJoined(view, node))
+                .filter(node -> !isLeaving(node) && belongs(view, node))
                 .toList();
         List<Integer> staying =
                 new ArrayList<>(members.stream().map(Node::getNodeId).sorted().toList());
@@ -60,6 +59,64 @@ record ResizePlan(List<Integer> staying, SortedMap<Integer, String> added, List<
             staying.add(id);
         }
         return new ResizePlan(staying, added, removed);
+    }
+
+    private static boolean isLeaving(Node node) {
+        return node.getStanding() == NodeStanding.NODE_STANDING_LEAVING;
+    }
+
+    private static boolean belongs(DescribeClusterResponse view, Node node) {
+        return node.getStanding() == NodeStanding.NODE_STANDING_ADDED
+                || isLeaving(node)
+                || ClusterCalls.hasJoined(view, node);
+    }
+
+    private static Optional<Node> find(DescribeClusterResponse view, int id) {
+        return view.getNodesList().stream()
+                .filter(node -> node.getNodeId() == id)
+                .findFirst();
+    }
+
+    static Optional<String> whyLeaving(DescribeClusterResponse view, int id) {
+        return find(view, id).filter(ResizePlan::isLeaving).map(node -> "node " + id + " is still leaving");
+    }
+
+    /** The view may be older than the removal, if its node has just gained or lost the leadership. */
+    static Optional<String> whyNotGone(DescribeClusterResponse view, int id) {
+        return whyLeaving(view, id).or(() -> find(view, id)
+                .filter(node -> belongs(view, node))
+                .map(node -> "node " + id + " is still in the cluster"));
+    }
+
+    /** Empty if the cluster has the staying nodes and no others, and all of them take part. */
+    Optional<String> whyNotReached(DescribeClusterResponse view) {
+        return whyNotAllUp(view).or(() -> view.getNodesList().stream()
+                .map(Node::getNodeId)
+                .filter(id -> !staying.contains(id))
+                .flatMap(id -> whyNotGone(view, id).stream())
+                .findFirst());
+    }
+
+    Optional<String> whyNotAllUp(DescribeClusterResponse view) {
+        return staying.stream()
+                .flatMap(id -> find(view, id)
+                        .map(node -> whyNotUp(view, node))
+                        .orElse(Optional.of("another command has removed node " + id))
+                        .stream())
+                .findFirst();
+    }
+
+    private static Optional<String> whyNotUp(DescribeClusterResponse view, Node node) {
+        String name = "node " + node.getNodeId();
+        if (node.getStanding() == NodeStanding.NODE_STANDING_ADDED) {
+            // A second run keeps the address of the first, even if its --peer differs.
+            return Optional.of(name + " has not joined; start it at " + node.getPeerAddress()
+                    + " with node.join on an empty directory");
+        }
+        boolean takesPart = node.getState() == NodeState.NODE_STATE_UP
+                && node.getStanding() == NodeStanding.NODE_STANDING_ACTIVE
+                && view.getMetadata().getVotersList().contains(node.getNodeId());
+        return takesPart ? Optional.empty() : Optional.of(name + " takes no part; quorate cluster status says why");
     }
 
     private static void checkFits(Topic topic, int count) {

@@ -78,11 +78,11 @@ final class RollingRestart {
         step(node, "can stop", state -> whyNotStop(node, state));
         lease.drain(node);
         // Only an answer after the drain counts: another operator may have drained a node at the same time.
-        step(node, "drained", state -> {
-            startId = state.getStartId();
-            return whyNotStop(node, state).or(() -> NodeDrainVerb.whyNotDrained(node, state));
-        });
-        lease.renew();
+        step(node, "drained", state -> whyNotRun(node, state).or(() -> {
+            // A renewal waits out an election. The leader may have died, so the last question comes after it.
+            lease.renew();
+            return whyNotRun(node, cluster.checkStop(node, acceptDowntime));
+        }));
         mayBeStopping = true;
         execute(node, command);
         step(node, "started", state -> whyNotNew(node, state));
@@ -90,6 +90,11 @@ final class RollingRestart {
                 .or(() -> unless(state.getCaughtUp(), "node " + node + " has not caught up")));
         mayBeStopping = false;
         lease.markDone();
+    }
+
+    private Optional<String> whyNotRun(int node, CheckStopResponse state) {
+        startId = state.getStartId();
+        return whyNotStop(node, state).or(() -> NodeDrainVerb.whyNotDrained(node, state));
     }
 
     private void step(int node, String name, Function<CheckStopResponse, Optional<String>> obstacle) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.quorate.cli.base.CliException;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.NodeStanding;
+import io.quorate.v1.NodeState;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,7 +26,11 @@ class ResizePlanTest {
     }
 
     private void node(int id, NodeStanding standing, boolean votes) {
-        view.addNodesBuilder().setNodeId(id).setStanding(standing).setPeerAddress("log-" + id + ":7500");
+        view.addNodesBuilder()
+                .setNodeId(id)
+                .setState(NodeState.NODE_STATE_UP)
+                .setStanding(standing)
+                .setPeerAddress("log-" + id + ":7500");
         if (votes) {
             view.getMetadataBuilder().addVoters(id);
         }
@@ -51,6 +56,30 @@ class ResizePlanTest {
 
         assertEquals(List.of(4), plan.removed());
         assertEquals(List.of(1, 2, 3), plan.staying());
+    }
+
+    @Test
+    @DisplayName("counts a node that is admitted and has no vote yet, so a second run adds no further one")
+    void admittedWithoutVote() {
+        node(4, NodeStanding.NODE_STANDING_ACTIVE, false);
+        view.getNodesBuilder(3).setMember(true);
+        node(5, NodeStanding.NODE_STANDING_ACTIVE, true);
+
+        assertEquals(Map.of(), ResizePlan.of(view.build(), 5, PEER).added());
+        assertEquals(List.of(5, 4), ResizePlan.of(view.build(), 3, PEER).removed());
+    }
+
+    @Test
+    @DisplayName("takes no node for removed that a view from before the removal still has as a member")
+    void oldView() {
+        DescribeClusterResponse after = view.build();
+        node(4, NodeStanding.NODE_STANDING_ACTIVE, true);
+        ResizePlan plan = ResizePlan.of(view.build(), 3, Optional.empty());
+
+        Optional<String> obstacle = Optional.of("node 4 is still in the cluster");
+        assertEquals(obstacle, ResizePlan.whyNotGone(view.build(), 4));
+        assertEquals(obstacle, plan.whyNotReached(view.build()));
+        assertEquals(Optional.empty(), plan.whyNotReached(after));
     }
 
     @Test

@@ -147,6 +147,7 @@ public record ClusterView(
      * @param trouble a problem of the running node and its cure; empty if there is none or {@code standing} explains it
      * @param kafkaAddress empty if the node has no port for Kafka's clients, or has not reported it
      * @param zone empty if the node has none, or has not reported it
+     * @param member whether the reporting node knows that the cluster has admitted it
      */
     public record NodeView(
             int nodeId,
@@ -158,7 +159,8 @@ public record ClusterView(
             OptionalInt featureLevel,
             String trouble,
             String kafkaAddress,
-            String zone) {
+            String zone,
+            boolean member) {
 
         /** Creates the view of an active node without problems. */
         public NodeView(
@@ -173,7 +175,8 @@ public record ClusterView(
                     OptionalInt.empty(),
                     "",
                     "",
-                    "");
+                    "",
+                    false);
         }
     }
 

@@ -15,8 +15,11 @@ import io.quorate.node.feature.Feature;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.v1.CheckStopRequest;
 import io.quorate.v1.CheckStopResponse;
+import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Finding;
+import io.quorate.v1.Node;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -90,6 +93,34 @@ class DrainTest {
         cluster.network().drop((from, message) -> false);
         cluster.run(3_000);
         assertEquals(List.of(), obstacles(leader.id().value()));
+    }
+
+    @Test
+    @DisplayName("it cannot stop while another node still answers, but has begun to stop")
+    void otherNodeIsStopping() {
+        cluster.node(3).runtime().leave(() -> {});
+        cluster.run(2_000);
+
+        assertEquals(List.of("metadata, orders/0 would have no caught-up majority: node 3 is stopping"), obstacles(2));
+    }
+
+    @Test
+    @DisplayName("it can stop right after its drain, although a follower is a flush behind the new leader")
+    void followerIsJustBehind() {
+        cluster.run(20_000);
+        int drained = cluster.leader(orders).id().value();
+        cluster.change(new ClusterChange.DrainNode(drained, false)).value();
+        cluster.await("another leader", () -> cluster.leader(orders).id().value() != drained);
+        VirtualNode leader = cluster.leader(orders);
+        cluster.node(6 - drained - leader.id().value()).slowDisk(10_000_000);
+
+        for (int step = 0; step < 300; step++) {
+            cluster.append(orders, plain("keeps the follower behind"));
+            cluster.run(5);
+            if (step > 50) {
+                assertEquals(List.of(), obstacles(drained), "step " + step);
+            }
+        }
     }
 
     @Test
@@ -195,6 +226,23 @@ class DrainTest {
         cluster.node(2).kill();
         cluster.run(3_000);
         assertEquals(0, check(2).getLeads());
+    }
+
+    @Test
+    @DisplayName("the view tells an admitted node without a vote from one that only may join")
+    void membersInView() {
+        cluster.change(new ClusterChange.AddNode(5, "peer-5:75")).value();
+        cluster.network().drop((from, message) -> from.value() == 4 && message instanceof PeerMessage.ForGroup);
+        cluster.change(new ClusterChange.AddNode(4, "peer-4:75")).value();
+        cluster.prepare(4).start();
+        cluster.run(3_000);
+
+        DescribeClusterResponse view =
+                Objects.requireNonNull(nodes.reporters.get(1)).view();
+        assertEquals(List.of(1, 2, 3), view.getMetadata().getVotersList());
+        assertEquals(
+                List.of(true, true, true, true, false),
+                view.getNodesList().stream().map(Node::getMember).toList());
     }
 
     private long generations() {

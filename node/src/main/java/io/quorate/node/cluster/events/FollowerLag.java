@@ -65,7 +65,9 @@ public final class FollowerLag {
      */
     public boolean look(long groupId, RaftCore core) {
         LedGroup led = groups.get(groupId);
+        boolean isFirst = false;
         if (led == null || led.term != core.term()) {
+            isFirst = true;
             led = new LedGroup(core.term(), core.commitIndex());
             groups.put(groupId, led);
         }
@@ -75,7 +77,10 @@ public final class FollowerLag {
         }
         for (FollowerStatus status : core.followers()) {
             Follower follower = led.followers.computeIfAbsent(status.follower(), node -> new Follower());
-            look(groupId, led, follower, status, core.lastIndex());
+            // The first check has no previous one. Under load, a healthy follower often lacks the newest commit.
+            if (!isFirst || !status.replicating()) {
+                look(groupId, led, follower, status, core.lastIndex());
+            }
         }
         led.lastIndex = core.lastIndex();
         return true;

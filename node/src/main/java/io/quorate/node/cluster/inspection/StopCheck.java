@@ -226,6 +226,9 @@ final class StopCheck {
         if (maintenance.isDrained(node)) {
             return Optional.of("node " + node + " is drained");
         }
+        if (round.reports().getOrDefault(node, NodeReport.getDefaultInstance()).getStopping()) {
+            return Optional.of("node " + node + " is stopping");
+        }
         if (!replicas.contains(group.getGroupId())) {
             return Optional.of("the replica on node " + node + " does not run");
         }

@@ -25,6 +25,7 @@ final class Majorities {
 
     static void addTo(NodeReport.Builder report, GuardedLoop loop, Sources node, Runnable then) {
         Majorities majorities = new Majorities(node, report);
+        report.setStopping(node.stopping().getAsBoolean());
         majorities.add(node.metadata().replica());
         Slices.each(
                 loop,

@@ -25,6 +25,7 @@ import java.util.function.UnaryOperator;
  * @param topics       describes a topic, with the leaders that this node knows
  * @param withLag      adds for how long the followers of a replica have lagged
  * @param coordinators returns the coordinators on this node, by their partition
+ * @param stopping     whether the node has begun to stop
  * @param withdrawn    whether the node has closed these parts, because its data directory is outdated
  */
 public record Sources(
@@ -37,6 +38,7 @@ public record Sources(
         Function<TopicState, ClusterView.TopicView> topics,
         UnaryOperator<ClusterView.GroupView> withLag,
         Supplier<SortedMap<Integer, GroupReports>> coordinators,
+        BooleanSupplier stopping,
         BooleanSupplier withdrawn) {
     public MetadataStateMachine registry() {
         return metadata.registry();

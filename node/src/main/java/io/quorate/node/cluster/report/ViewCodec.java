@@ -117,6 +117,7 @@ public final class ViewCodec {
                 .setClientAddress(view.clientAddress())
                 .setKafkaAddress(view.kafkaAddress())
                 .setZone(view.zone())
+                .setMember(view.member())
                 .setPeerAddress(view.peerAddress())
                 .setState(view.up() ? NodeState.NODE_STATE_UP : NodeState.NODE_STATE_DOWN)
                 .setStanding(toProto(view.standing()))

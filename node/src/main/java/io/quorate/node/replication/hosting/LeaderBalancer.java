@@ -153,6 +153,11 @@ public final class LeaderBalancer {
         depart(true, onLeft);
     }
 
+    /** True from the moment that {@link #leave} is called. */
+    public boolean isLeaving() {
+        return departure.filter(begun -> begun.stops).isPresent();
+    }
+
     private void depart(boolean stops, Runnable onLeft) {
         Departure begun = new Departure(stops, onLeft);
         departure = Optional.of(begun);
