@@ -66,6 +66,8 @@ public final class QuorateException extends RuntimeException {
         PERMISSION_DENIED,
         QUOTA_EXCEEDED,
         INVALID_SESSION,
+        /** The reader has seen records that a recovery or a restore has lost. See {@link QuorateException#nextOffset}. */
+        HISTORY_CHANGED,
         /** The client and the nodes disagree about TLS, or about a certificate. The message names the cure. */
         TLS_FAILED,
         /**
@@ -163,7 +165,10 @@ public final class QuorateException extends RuntimeException {
         return number("first_offset");
     }
 
-    /** Of OFFSET_CONFLICT: the offset at which the partition ends. Of RECORDS_LOST: the offset behind the loss. */
+    /**
+     * Of OFFSET_CONFLICT: the offset at which the partition ends. Of RECORDS_LOST: the offset behind the loss. Of
+     * HISTORY_CHANGED: the offset to read on from.
+     */
     public OptionalLong nextOffset() {
         return number("next_offset");
     }

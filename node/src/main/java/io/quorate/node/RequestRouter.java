@@ -8,6 +8,7 @@ import io.quorate.node.api.EventPage;
 import io.quorate.node.api.EventQuery;
 import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.Freshness;
+import io.quorate.node.api.GenerationEnd;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
@@ -172,6 +173,14 @@ final class RequestRouter implements NodeApi {
                 requests.answered(findReplica(partition, SessionToken.EMPTY)),
                 answer,
                 replica -> replica.run(asked -> asked.findRecord(search, match -> tell(answer, match))));
+    }
+
+    @Override
+    public void findGenerationEnd(TopicPartition partition, long generation, Consumer<Result<GenerationEnd>> answer) {
+        ask(
+                requests.answered(findReplica(partition, SessionToken.EMPTY)),
+                answer,
+                replica -> replica.run(asked -> asked.findGenerationEnd(generation, end -> tell(answer, end))));
     }
 
     @Override

@@ -37,6 +37,7 @@ public final class ExitCode {
                     "UNKNOWN_PRODUCER",
                     "TRIMMED",
                     "BEYOND_TAIL",
+                    "HISTORY_CHANGED",
                     "NOT_ENOUGH_NODES",
                     "CHANGE_REFUSED",
                     "OFFSET_CONFLICT",

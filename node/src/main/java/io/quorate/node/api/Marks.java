@@ -11,6 +11,8 @@ import java.util.OptionalLong;
  * @param generation the replica's generation
  * @param leaderId 0 if unknown
  * @param groupId of the partition; 0 in marks that another node has told
+ * @param lastGeneration what a reader at the high-water mark names as {@link ReadSpec.From.Offset#lastGeneration}
+ * @param breakGeneration the first one after the newest {@linkplain Breaks break} that the log shows; else 0
  * @param stalenessMillis the marks cover every record that was acknowledged more than this long before the request, or
  *     before they were taken if the read follows; empty if the replica can prove no bound
  */
@@ -20,13 +22,21 @@ public record Marks(
         long generation,
         int leaderId,
         long groupId,
+        long lastGeneration,
+        long breakGeneration,
         OptionalLong stalenessMillis) {
     public Marks(long lowWatermark, long highWatermark, long generation, int leaderId) {
-        this(lowWatermark, highWatermark, generation, leaderId, 0, OptionalLong.empty());
+        this(lowWatermark, highWatermark, generation, leaderId, 0, 0, 0, OptionalLong.empty());
     }
 
     public Marks withStaleness(OptionalLong millis) {
-        return new Marks(lowWatermark, highWatermark, generation, leaderId, groupId, millis);
+        return new Marks(
+                lowWatermark, highWatermark, generation, leaderId, groupId, lastGeneration, breakGeneration, millis);
+    }
+
+    /** Whether the history may have changed since that generation. */
+    public boolean hasBreakAfter(long older) {
+        return older < breakGeneration || Breaks.lieBetween(older, generation);
     }
 
     /** Whether they differ in more than their staleness, which changes all the time. */

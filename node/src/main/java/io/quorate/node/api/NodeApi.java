@@ -62,6 +62,11 @@ public interface NodeApi {
         answer.accept(new Result.Refused<>(Refusal.of(Refusal.Reason.NO_LEADER, "this node serves no partitions")));
     }
 
+    /** Finds where a generation ends, among the records that were acknowledged before this call. Only the leader answers. */
+    default void findGenerationEnd(TopicPartition partition, long generation, Consumer<Result<GenerationEnd>> answer) {
+        answer.accept(new Result.Refused<>(Refusal.of(Refusal.Reason.NO_LEADER, "this node serves no partitions")));
+    }
+
     /** Permanently deletes all records below {@code offset}, and answers with the new marks. */
     void trim(TopicPartition partition, long offset, Consumer<Result<Marks>> answer);
 

@@ -23,7 +23,15 @@ public record ReadSpec(From from, OptionalLong untilOffset, long maxRecords, boo
 
     /** Where a read starts. */
     public sealed interface From {
-        record Offset(long offset) implements From {}
+        /**
+         * @param lastGeneration the generation of the record before the offset, as the reader has seen it; 0 if unknown.
+         *     The read is refused as HISTORY_CHANGED if the log has lost that record at a {@linkplain Breaks break}
+         */
+        record Offset(long offset, long lastGeneration) implements From {
+            public Offset(long offset) {
+                this(offset, 0);
+            }
+        }
 
         record Earliest() implements From {}
 

@@ -57,7 +57,8 @@ public record Refusal(Reason reason, String message, Map<String, String> metadat
         UNAUTHENTICATED,
         PERMISSION_DENIED,
         QUOTA_EXCEEDED,
-        INVALID_SESSION
+        INVALID_SESSION,
+        HISTORY_CHANGED
     }
 
     public Refusal {

@@ -25,6 +25,11 @@ public final class SessionRefusals {
                         + ": the token is made up, or the cluster has lost records, as in a restore from a backup");
     }
 
+    public static Refusal historyChanged(String partition, long seenOffset) {
+        return invalid("has seen " + partition + " up to offset " + seenOffset
+                + " before its history changed, in a recovery or a restore from a backup");
+    }
+
     public static Refusal topicNotHeardOf() {
         return Refusal.of(
                         Reason.NO_LEADER,

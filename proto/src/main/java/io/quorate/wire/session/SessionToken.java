@@ -20,12 +20,27 @@ import org.jspecify.annotations.Nullable;
  * much memory.
  */
 public final class SessionToken {
-    /** The highest watermarks of a partition that the session knows. */
-    public record Seen(long lowWatermark, long highWatermark) {
+    /**
+     * The highest watermarks of a partition that the session knows.
+     *
+     * @param lastGeneration a generation that had reached the high-water mark; 0 if unknown. It tells the session's
+     *     records from others that got their offsets after a recovery
+     */
+    public record Seen(long lowWatermark, long highWatermark, long lastGeneration) {
         public static final Seen NOTHING = new Seen(0, 0);
 
+        public Seen(long lowWatermark, long highWatermark) {
+            this(lowWatermark, highWatermark, 0);
+        }
+
+        /** Of two generations at one high-water mark it keeps the older one, which a recovery may have cut. */
         public Seen max(Seen other) {
-            return new Seen(Math.max(lowWatermark, other.lowWatermark), Math.max(highWatermark, other.highWatermark));
+            boolean isOlder =
+                    other.lastGeneration != 0 && (lastGeneration == 0 || other.lastGeneration < lastGeneration);
+            Seen end = other.highWatermark > highWatermark || (other.highWatermark == highWatermark && isOlder)
+                    ? other
+                    : this;
+            return new Seen(Math.max(lowWatermark, other.lowWatermark), end.highWatermark, end.lastGeneration);
         }
     }
 
@@ -54,8 +69,12 @@ public final class SessionToken {
 
     /** Returns the token of a session that knows one partition. */
     public static SessionToken of(String clusterId, long groupId, long lowWatermark, long highWatermark) {
+        return of(clusterId, groupId, new Seen(lowWatermark, highWatermark));
+    }
+
+    public static SessionToken of(String clusterId, long groupId, Seen seen) {
         NavigableMap<Long, Seen> partitions = new TreeMap<>();
-        partitions.put(groupId, new Seen(lowWatermark, highWatermark));
+        partitions.put(groupId, seen);
         return new SessionToken(clusterOf(clusterId), 0, partitions);
     }
 

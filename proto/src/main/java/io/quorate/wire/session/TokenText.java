@@ -16,8 +16,8 @@ import java.util.zip.CRC32C;
  *
  * <pre>
  *   4 bytes   the cluster
- *   3 varints for each partition, newest first: its group id (after the first: the distance to the one before), its
- *             high-water mark, its low-water mark
+ *   4 varints for each partition, newest first: its group id (after the first: the distance to the one before), its
+ *             high-water mark, its low-water mark, its last generation
  *   varint    0
  *   varint    listedFrom
  *   4 bytes   CRC32C of all bytes before, big-endian
@@ -47,7 +47,7 @@ final class TokenText {
     private static final int MAX_VARINT_BYTES = 9;
 
     /** The room for one more partition, and for everything that follows the last one. */
-    private static final int RESERVE_BYTES = 4 * MAX_VARINT_BYTES + 1 + Integer.BYTES;
+    private static final int RESERVE_BYTES = 5 * MAX_VARINT_BYTES + 1 + Integer.BYTES;
 
     private TokenText() {}
 
@@ -75,6 +75,7 @@ final class TokenText {
             put(out, previous == 0 ? groupId : previous - groupId);
             put(out, partition.getValue().highWatermark());
             put(out, partition.getValue().lowWatermark());
+            put(out, partition.getValue().lastGeneration());
             previous = groupId;
         }
         put(out, 0);
@@ -131,7 +132,7 @@ final class TokenText {
             long highWatermark = number(in);
             long lowWatermark = number(in);
             require(groupId > 0 && groupId < Long.MAX_VALUE);
-            partitions.put(groupId, new Seen(lowWatermark, highWatermark));
+            partitions.put(groupId, new Seen(lowWatermark, highWatermark, number(in)));
         }
         long listedFrom = number(in);
         require(!in.hasRemaining());

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.wire.session.SessionToken.Seen;
 import java.nio.ByteBuffer;
 import java.util.Base64;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
@@ -20,7 +21,7 @@ class SessionTokenTest {
     @Test
     @DisplayName("the text of a token is short, never changes, and is read as the same token")
     void text() {
-        assertEquals("q1t68GUQfAhD0KAABkI1-_", ORDERS.text());
+        assertEquals("q1t68GUQfAhD0KAAAAvh8-4w", ORDERS.text());
         assertEquals(ORDERS, SessionToken.parse(ORDERS.text()));
         assertEquals(SessionToken.EMPTY, SessionToken.parse(""));
         assertEquals("", SessionToken.EMPTY.text());
@@ -44,6 +45,23 @@ class SessionTokenTest {
         String joined = ORDERS.text() + "." + SessionToken.of("bank", 7, 0, 1).text();
 
         assertRefused(joined, "different clusters");
+    }
+
+    @Test
+    @DisplayName("merged tokens keep the generation of the higher mark, and the older of two at one mark")
+    void generations() {
+        List<Seen> rising = List.of(new Seen(0, 5, 9), new Seen(0, 6, 0), new Seen(0, 6, 1_000_003), new Seen(0, 6, 3));
+        for (int kept = 1; kept < rising.size(); kept++) {
+            String stronger = SessionToken.of("shop", 7, rising.get(kept)).text();
+            String weaker = SessionToken.of("shop", 7, rising.get(kept - 1)).text();
+
+            assertEquals(
+                    rising.get(kept),
+                    SessionToken.parse(weaker + "." + stronger).seen(7).orElseThrow());
+            assertEquals(
+                    rising.get(kept),
+                    SessionToken.parse(stronger + "." + weaker).seen(7).orElseThrow());
+        }
     }
 
     @Test

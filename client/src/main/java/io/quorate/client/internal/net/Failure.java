@@ -107,6 +107,7 @@ public record Failure(
             "PERMISSION_DENIED",
             "QUOTA_EXCEEDED",
             "INVALID_SESSION",
+            "HISTORY_CHANGED",
             "FORBIDDEN");
 
     public static Failure local(String reason, String message) {

@@ -215,6 +215,7 @@ public final class ErrorMapping {
                     CHANGE_REFUSED,
                     FEATURE_NOT_ENABLED,
                     INVALID_SESSION,
+                    HISTORY_CHANGED,
                     UNKNOWN_MEMBER,
                     MEMBER_FENCED,
                     NOT_OWNER,

@@ -3,11 +3,13 @@ package io.quorate.node.replication.partition;
 
 import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.Freshness;
+import io.quorate.node.api.GenerationEnd;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.ReadSpec.From.Offset;
 import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
@@ -27,6 +29,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,10 +41,17 @@ final class PartitionReads {
      * The state that this replica must have reached before it answers a request.
      *
      * @param seen empty if the session token leaves this partition out, so that only the leader knows what is enough
+     * @param from offset 0 unless the request is a read from an offset
      * @param arrivedNanos the bound counts back from this time
      */
     private record Demand(
-            ReadConsistency consistency, Optional<Seen> seen, long fromOffset, long boundMillis, long arrivedNanos) {}
+            ReadConsistency consistency, Optional<Seen> seen, Offset from, long boundMillis, long arrivedNanos) {
+        long sessionGeneration() {
+            return seen.orElse(Seen.NOTHING).lastGeneration();
+        }
+    }
+
+    private static final Offset NO_OFFSET = new Offset(0);
 
     private final GuardedLoop loop;
     private final Executor readExecutor;
@@ -53,6 +63,7 @@ final class PartitionReads {
     private final GroupName name;
     private final Replica replica;
     private final Confirmations confirmations;
+    private final History history;
     private final Set<LogReader> readers = new LinkedHashSet<>();
 
     private List<LogReader> waitingReaders = new ArrayList<>();
@@ -78,10 +89,11 @@ final class PartitionReads {
         this.name = partition.name();
         this.replica = partition.replica();
         this.confirmations = new Confirmations(loop.clock(), replica);
+        this.history = new History(readExecutor, partition);
     }
 
     void tail(Freshness freshness, Consumer<Result<Marks>> answer) {
-        Demand demand = demand(freshness, 0, freshness.maxStalenessMillis());
+        Demand demand = demand(freshness, NO_OFFSET, freshness.maxStalenessMillis());
         begin(
                 demand,
                 () -> answer.accept(new Result.Ok<>(partition.marks().withStaleness(stalenessFor(demand)))),
@@ -89,7 +101,7 @@ final class PartitionReads {
     }
 
     void findOffset(long appendTimeMillis, Freshness freshness, Consumer<Result<FoundOffset>> answer) {
-        Demand demand = demand(freshness, 0, freshness.maxStalenessMillis());
+        Demand demand = demand(freshness, NO_OFFSET, freshness.maxStalenessMillis());
         begin(
                 demand,
                 () -> lookup.find(appendTimeMillis, stalenessFor(demand), answer),
@@ -98,7 +110,7 @@ final class PartitionReads {
 
     void findRecord(RecordSearch search, Consumer<Result<Optional<RecordSearch.Match>>> answer) {
         begin(
-                demand(Freshness.of(ReadConsistency.LEADER), 0, 0),
+                demand(Freshness.of(ReadConsistency.LEADER), NO_OFFSET, 0),
                 () -> {
                     if (records == null) {
                         records = new RecordLookup(readExecutor, readTurns, partition);
@@ -108,13 +120,20 @@ final class PartitionReads {
                 refusal -> answer.accept(new Result.Refused<>(refusal)));
     }
 
+    void findGenerationEnd(long generation, Consumer<Result<GenerationEnd>> answer) {
+        begin(
+                demand(Freshness.of(ReadConsistency.LEADER), NO_OFFSET, 0),
+                () -> history.endOf(generation, answer),
+                refusal -> answer.accept(new Result.Refused<>(refusal)));
+    }
+
     /** Runs {@code read} once this replica meets the demand, or gives {@code otherwise} the refusal. */
     private void begin(Demand demand, Runnable read, Consumer<Refusal> otherwise) {
         Optional<Refusal> refusal = whyNotReadable(demand.consistency());
         if (refusal.isPresent()) {
             otherwise.accept(refusal.get());
         } else if (answersAtOnce(demand)) {
-            read.run();
+            ifSameHistory(demand, false, read, otherwise);
         } else {
             whenConfirmed(demand, read, otherwise);
         }
@@ -129,12 +148,13 @@ final class PartitionReads {
         long boundMillis = spec.freshness().maxStalenessMillis();
         Demand demand = demand(
                 spec.freshness(),
-                spec.from() instanceof ReadSpec.From.Offset at ? at.offset() : 0,
+                spec.from() instanceof Offset at && at.offset() > 0 ? at : NO_OFFSET,
                 // A read that follows needs the other half for its next confirmation.
                 spec.follow() ? boundMillis / 2 : boundMillis);
         Optional<Refusal> refusal = whyNotReadable(demand.consistency());
         LogReader reader = new LogReader(loop, readExecutor, readTurns, disk, partition, this, spec, sink);
-        boolean atOnce = refusal.isEmpty() && answersAtOnce(demand);
+        boolean met = refusal.isEmpty() && answersAtOnce(demand);
+        boolean atOnce = met && !isInDoubt(demand, false);
         if (atOnce) {
             refusal = reader.begin(stalenessFor(demand));
         }
@@ -144,21 +164,23 @@ final class PartitionReads {
         readers.add(reader);
         if (atOnce) {
             loop.execute(reader::resume);
+            return new Result.Ok<>(reader);
+        }
+        Runnable start = () ->
+                reader.begin(stalenessFor(demand)).ifPresentOrElse(reader::refuse, () -> loop.execute(reader::resume));
+        if (met) {
+            ifSameHistory(demand, false, start, reader::refuse);
         } else {
-            whenConfirmed(
-                    demand,
-                    () -> reader.begin(stalenessFor(demand))
-                            .ifPresentOrElse(reader::refuse, () -> loop.execute(reader::resume)),
-                    reader::refuse);
+            whenConfirmed(demand, start, reader::refuse);
         }
         return new Result.Ok<>(reader);
     }
 
-    private Demand demand(Freshness freshness, long fromOffset, long boundMillis) {
+    private Demand demand(Freshness freshness, Offset from, long boundMillis) {
         return new Demand(
                 freshness.consistency(),
                 freshness.session().seen(name.groupId()),
-                fromOffset,
+                from,
                 boundMillis,
                 loop.clock().nanoTime());
     }
@@ -170,6 +192,11 @@ final class PartitionReads {
     /** Returns how far this replica may be behind now. */
     OptionalLong stalenessMillis() {
         return confirmations.stalenessMillis(loop.clock().nanoTime());
+    }
+
+    /** See {@link History#breakTerm}. */
+    long breakGeneration() {
+        return history.breakTerm();
     }
 
     /** See {@link Confirmations#renew}. */
@@ -189,6 +216,10 @@ final class PartitionReads {
 
     /** Whether this replica may answer from its present state, without a word from another node. */
     private boolean isMet(Demand demand) {
+        if (history.lacksBreakAfter(demand.from().lastGeneration())
+                || history.lacksBreakAfter(demand.sessionGeneration())) {
+            return false;
+        }
         return switch (demand.consistency()) {
             case LEADER, LINEARIZABLE_ANY_REPLICA -> false;
             case LOCAL, UNCONFIRMED_LEADER -> true;
@@ -202,22 +233,65 @@ final class PartitionReads {
     private boolean coversSession(Demand demand) {
         return demand.seen()
                 .filter(seen -> partition.lowWatermark() >= seen.lowWatermark()
-                        && partition.machine().nextOffset() >= Math.max(seen.highWatermark(), demand.fromOffset()))
+                        && partition.machine().nextOffset()
+                                >= Math.max(seen.highWatermark(), demand.from().offset()))
                 .isPresent();
     }
 
     /** Only if {@link #whyNotReadable} is empty. */
     private void whenConfirmed(Demand demand, Runnable read, Consumer<Refusal> otherwise) {
-        confirmations.ask(() -> whyUnfit().or(() -> whyNeverMet(demand)).ifPresentOrElse(otherwise, read), () -> {
+        Runnable unlessNeverMet = () -> whyNeverMet(demand).ifPresentOrElse(otherwise, read);
+        Runnable compare = () -> ifSameHistory(demand, true, unlessNeverMet, otherwise);
+        confirmations.ask(() -> whyUnfit().ifPresentOrElse(otherwise, compare), () -> {
             if (demand.consistency().needsLeader()) {
                 otherwise.accept(partition.whyNotLeading().orElseGet(() -> PartitionRefusals.readOvertaken(name)));
             } else if (whyUnfit().isEmpty() && isMet(demand)) {
                 // The entries have come, although the leader has not answered.
-                read.run();
+                ifSameHistory(demand, false, read, otherwise);
             } else {
                 otherwise.accept(whyNoReadIndex());
             }
         });
+    }
+
+    private boolean isInDoubt(Demand demand, boolean confirmed) {
+        return history.isInDoubt(demand.from().lastGeneration(), confirmed)
+                || history.isInDoubt(demand.sessionGeneration(), confirmed);
+    }
+
+    /** Runs {@code read} unless the reader or its session has seen records that a break has taken from the log. */
+    private void ifSameHistory(Demand demand, boolean confirmed, Runnable read, Consumer<Refusal> otherwise) {
+        Offset from = demand.from();
+        Seen seen = demand.seen().orElse(Seen.NOTHING);
+        Runnable compareSession = () -> compare(
+                new Offset(seen.highWatermark(), seen.lastGeneration()),
+                confirmed,
+                read,
+                next -> SessionRefusals.historyChanged(name.label(), seen.highWatermark()),
+                otherwise);
+        compare(
+                from,
+                confirmed,
+                compareSession,
+                next -> PartitionRefusals.historyChanged(name, from.offset(), from.lastGeneration(), next),
+                otherwise);
+    }
+
+    private void compare(
+            Offset seen, boolean confirmed, Runnable same, LongFunction<Refusal> changed, Consumer<Refusal> otherwise) {
+        if (!history.isInDoubt(seen.lastGeneration(), confirmed)) {
+            same.run();
+            return;
+        }
+        history.compare(
+                seen.offset(),
+                seen.lastGeneration(),
+                found -> found.ifOkOrElse(
+                        next -> next.ifPresentOrElse(
+                                offset -> otherwise.accept(changed.apply(offset)),
+                                // The comparison may have waited for the disk.
+                                () -> whyUnfit().ifPresentOrElse(otherwise, same)),
+                        otherwise));
     }
 
     /** A confirmed replica has everything that was committed before the request, so the session has seen too much. */

@@ -322,6 +322,15 @@ public final class PartitionRefusals {
                 .with("high_watermark", highWatermark);
     }
 
+    static Refusal historyChanged(GroupName group, long offset, long generation, long nextOffset) {
+        return Refusal.of(
+                        Reason.HISTORY_CHANGED,
+                        "the history of " + group.label() + " has changed in a recovery or a restore from a backup:"
+                                + " the reader has seen it up to offset " + offset + " in generation " + generation
+                                + ", and some of those records may be lost; go on from offset " + nextOffset)
+                .with("next_offset", nextOffset);
+    }
+
     static Refusal corruptReplica(GroupName group, String damage) {
         return Refusal.of(
                 Reason.CORRUPT_REPLICA,

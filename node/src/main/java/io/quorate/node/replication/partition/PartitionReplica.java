@@ -6,6 +6,7 @@ import io.quorate.node.api.AppendTrace;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.Freshness;
+import io.quorate.node.api.GenerationEnd;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadSession;
@@ -156,6 +157,8 @@ public final class PartitionReplica implements ReplicaListener {
                 replica.core().term(),
                 replica.core().leader().map(MemberId::node).map(NodeId::value).orElse(0),
                 name.groupId(),
+                machine.lastGeneration(),
+                reads.breakGeneration(),
                 OptionalLong.empty());
     }
 
@@ -315,6 +318,10 @@ public final class PartitionReplica implements ReplicaListener {
 
     public void findRecord(RecordSearch search, Consumer<Result<Optional<RecordSearch.Match>>> answer) {
         reads.findRecord(search, answer);
+    }
+
+    public void findGenerationEnd(long generation, Consumer<Result<GenerationEnd>> answer) {
+        reads.findGenerationEnd(generation, answer);
     }
 
     /** See {@link PartitionReads#read}. */

@@ -23,6 +23,8 @@ public final class PartitionStateMachine implements StateMachine {
     private long nextOffset;
     private long lowWatermark;
     private long keepFromIndex;
+    private long appliedTerm;
+    private long lastGeneration;
 
     public PartitionStateMachine(GroupName name) {
         this.name = name;
@@ -33,6 +35,8 @@ public final class PartitionStateMachine implements StateMachine {
         producers.clear();
         Trim begin = PartitionCodec.decodeState(snapshot.state(), producers);
         nextOffset = snapshot.nextOffset();
+        appliedTerm = snapshot.last().term();
+        lastGeneration = nextOffset == 0 ? 0 : appliedTerm;
         lowWatermark = begin.lowWatermark();
         keepFromIndex = begin.keepFromIndex();
     }
@@ -61,6 +65,19 @@ public final class PartitionStateMachine implements StateMachine {
         return keepFromIndex;
     }
 
+    /** Term of the last applied entry. */
+    long appliedTerm() {
+        return appliedTerm;
+    }
+
+    /**
+     * Generation of the last record; 0 if there has been none. A snapshot does not store it, so the snapshot's own term
+     * stands in until the next record. That term ends at the same offset or later.
+     */
+    long lastGeneration() {
+        return lastGeneration;
+    }
+
     public ProducerTable producers() {
         return producers;
     }
@@ -77,7 +94,9 @@ public final class PartitionStateMachine implements StateMachine {
             throw new IllegalStateException(name + ": entry " + entry.id() + " starts at offset " + entry.baseOffset()
                     + " instead of " + nextOffset);
         }
+        appliedTerm = entry.term();
         if (entry.type() == EntryType.RECORDS) {
+            lastGeneration = appliedTerm;
             // The batch was verified before it entered the log. On disk, the log's own checksum protects it.
             Payload batch = entry.payload();
             producers.append(BatchHeader.read(batch.array(), batch.arrayOffset()), entry.baseOffset());

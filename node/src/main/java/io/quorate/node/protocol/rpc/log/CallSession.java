@@ -6,6 +6,7 @@ import io.quorate.node.api.SessionRefusals;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.v1.Consistency;
 import io.quorate.wire.session.SessionToken;
+import io.quorate.wire.session.SessionToken.Seen;
 import java.util.function.Consumer;
 
 /**
@@ -44,13 +45,18 @@ record CallSession(String clusterId, SessionToken token, boolean wanted) {
 
     /** Gives a response its token, if the client wants one. */
     void extend(Marks marks, Consumer<String> response) {
-        extend(marks.groupId(), marks.lowWatermark(), marks.highWatermark(), response);
+        if (wanted) {
+            extend(
+                    marks.groupId(),
+                    new Seen(marks.lowWatermark(), marks.highWatermark(), marks.lastGeneration()),
+                    response);
+        }
     }
 
-    void extend(long groupId, long lowWatermark, long highWatermark, Consumer<String> response) {
+    void extend(long groupId, Seen seen, Consumer<String> response) {
         if (wanted) {
-            response.accept(token.merge(SessionToken.of(clusterId, groupId, lowWatermark, highWatermark))
-                    .text());
+            response.accept(
+                    token.merge(SessionToken.of(clusterId, groupId, seen)).text());
         }
     }
 }

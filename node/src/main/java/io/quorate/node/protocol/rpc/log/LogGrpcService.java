@@ -108,6 +108,9 @@ public final class LogGrpcService implements BindableService {
                 .setGeneration(marks.generation())
                 .setLeaderId(marks.leaderId())
                 .setMaxBatchVersion(maxBatchVersion);
+        if (marks.lastGeneration() > 0) {
+            response.setLastGeneration(marks.lastGeneration());
+        }
         session.extend(marks, response::setSessionToken);
         marks.stalenessMillis().ifPresent(response::setStalenessMs);
         return response.build();
@@ -120,6 +123,9 @@ public final class LogGrpcService implements BindableService {
                 .setLowWatermark(marks.lowWatermark())
                 .setHighWatermark(marks.highWatermark())
                 .setGeneration(marks.generation());
+        if (marks.lastGeneration() > 0) {
+            response.setLastGeneration(marks.lastGeneration());
+        }
         session.extend(marks, response::setSessionToken);
         marks.stalenessMillis().ifPresent(response::setStalenessMs);
         return response.build();

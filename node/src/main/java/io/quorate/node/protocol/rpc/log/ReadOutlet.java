@@ -96,6 +96,9 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
     private ReadResponse withMarks(ReadResponse.Builder response, Marks marks) {
         session.extend(marks, response::setSessionToken);
         marks.stalenessMillis().ifPresent(response::setStalenessMs);
+        if (marks.lastGeneration() > 0) {
+            response.setLastGeneration(marks.lastGeneration());
+        }
         return response.setHighWatermark(marks.highWatermark())
                 .setLowWatermark(marks.lowWatermark())
                 .setGeneration(marks.generation())

@@ -52,8 +52,13 @@ final class ReadRequests {
     }
 
     private static ReadSpec.From startOf(ReadRequest request) throws InvalidRequestException {
+        long lastGeneration = Requests.number("last_generation", request.getLastGeneration());
+        if (lastGeneration != 0 && !request.hasOffset()) {
+            throw new InvalidRequestException(
+                    "last_generation", "is about the record before `offset`; set both, or leave it out");
+        }
         return switch (request.getFromCase()) {
-            case OFFSET -> new ReadSpec.From.Offset(Requests.number("offset", request.getOffset()));
+            case OFFSET -> new ReadSpec.From.Offset(Requests.number("offset", request.getOffset()), lastGeneration);
             case LATEST -> requireTrue("latest", request.getLatest(), new ReadSpec.From.Latest());
             case EARLIEST -> requireTrue("earliest", request.getEarliest(), new ReadSpec.From.Earliest());
             case FROM_NOT_SET -> new ReadSpec.From.Earliest();

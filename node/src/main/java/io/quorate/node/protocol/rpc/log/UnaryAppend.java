@@ -14,6 +14,7 @@ import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.AppendResponse;
 import io.quorate.wire.BatchHeader;
+import io.quorate.wire.session.SessionToken.Seen;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -108,7 +109,7 @@ final class UnaryAppend implements AppendSession.Outlet {
     @Override
     public void onCommitted(AppendSession.Committed batch) {
         AppendResponse.Builder response = AppendResponse.newBuilder().setResult(SessionOutlet.resultOf(batch));
-        callSession.extend(groupId, 0, batch.nextOffset(), response::setSessionToken);
+        callSession.extend(groupId, new Seen(0, batch.nextOffset(), batch.generation()), response::setSessionToken);
         client.onNext(response.build());
     }
 

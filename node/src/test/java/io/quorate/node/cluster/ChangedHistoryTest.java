@@ -1,0 +1,311 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static io.quorate.node.cluster.VirtualCluster.marks;
+import static io.quorate.node.cluster.VirtualCluster.plain;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.logstore.Journal;
+import io.quorate.logstore.LogStore;
+import io.quorate.logstore.StoreIdentity;
+import io.quorate.logstore.WriteBuffer;
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.Breaks;
+import io.quorate.node.api.Freshness;
+import io.quorate.node.api.GenerationEnd;
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.ReadSpec.From.Offset;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.VirtualCluster.Answer;
+import io.quorate.node.cluster.VirtualCluster.Append;
+import io.quorate.node.cluster.VirtualCluster.Collected;
+import io.quorate.raft.log.HardState;
+import io.quorate.wire.session.SessionToken;
+import io.quorate.wire.session.SessionToken.Seen;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("A read that names the generation of its last record")
+class ChangedHistoryTest {
+    private static final String SERVED = "served";
+
+    /** Six of these fill a segment. */
+    private static final String LARGE = "x".repeat(40_000);
+
+    private final VirtualCluster cluster = VirtualCluster.started(3);
+    private final TopicPartition orders = cluster.topic("orders");
+    private final long groupId = marks(cluster.leader(orders), orders).groupId();
+    private long jump = Breaks.JUMP;
+
+    /** Returns the place of a reader that has seen these records. */
+    private Offset append(int count, String text) {
+        Append last = null;
+        for (int number = 0; number < count; number++) {
+            last = cluster.append(orders, plain(text));
+        }
+        return new Offset(last.baseOffset + 1, last.generation);
+    }
+
+    private List<SimulatedDisk> backUp() {
+        return cluster.all().stream().map(VirtualNode::snapshot).toList();
+    }
+
+    private void restore(List<SimulatedDisk> backup) {
+        putBack(backup);
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+    }
+
+    private void putBack(List<SimulatedDisk> backup) {
+        cluster.running().forEach(VirtualNode::kill);
+        for (VirtualNode node : cluster.all()) {
+            node.restore(backup.get(node.id().value() - 1).snapshot(1));
+            node.adopt();
+            raiseGeneration(node);
+        }
+    }
+
+    private void raiseGeneration(VirtualNode node) {
+        StoreIdentity identity = new StoreIdentity("test", node.id().value(), groupId);
+        try (Journal journal = Journal.open(
+                        node.disk(), Path.of("/data"), VirtualCluster.LOG_STORE, Runnable::run, new WriteBuffer(4096));
+                LogStore log = journal.openLog(node.disk(), identity, VirtualCluster.LOG_STORE, Runnable::run)) {
+            log.putHardState(new HardState(log.recovered().hardState().term() + jump, Optional.empty()));
+            log.force();
+        }
+    }
+
+    private void changeLeader() {
+        VirtualNode old = cluster.leader(orders);
+        old.kill();
+        cluster.leader(orders);
+        old.start();
+        cluster.awaitReady();
+    }
+
+    private String outcome(VirtualNode node, Offset from, Freshness freshness) {
+        Collected read = new Collected();
+        node.api()
+                .read(orders, new ReadSpec(from, OptionalLong.empty(), 0, false, freshness), read)
+                .ifOkOrElse(session -> {}, read::onRefused);
+        cluster.await("the end of a read", () -> read.ended || read.refusal != null);
+        if (read.refusal == null) {
+            return SERVED;
+        }
+        assertEquals(List.of(), read.entries, "records before the refusal");
+        String next = read.refusal.metadata().get("next_offset");
+        return read.refusal.reason() + (next == null ? "" : " " + next);
+    }
+
+    /** Asks the leader, and each replica at each level that it serves. */
+    private void assertEverywhere(String expected, Offset from) {
+        assertEquals(expected, outcome(cluster.leader(orders), from, Freshness.of(ReadConsistency.LEADER)));
+        for (VirtualNode node : cluster.all()) {
+            for (ReadConsistency level :
+                    List.of(ReadConsistency.LINEARIZABLE_ANY_REPLICA, ReadConsistency.SESSION, ReadConsistency.LOCAL)) {
+                assertEquals(expected, outcome(node, from, Freshness.of(level)), level + " on " + node.id());
+            }
+        }
+    }
+
+    @Test
+    @DisplayName("is refused after a restore, while the log is shorter and when it has grown again")
+    void restored() {
+        Offset early = append(1, "saved");
+        Offset saved = append(2, "saved");
+        List<SimulatedDisk> backup = backUp();
+        Offset lost = append(2, "lost");
+        changeLeader();
+        Offset lostLater = append(1, "lost");
+
+        restore(backup);
+
+        assertEverywhere("HISTORY_CHANGED 3", lost);
+        assertEverywhere("HISTORY_CHANGED 3", lostLater);
+        assertEverywhere(SERVED, saved);
+        Offset fresh = append(5, "new");
+        changeLeader();
+        assertEverywhere("HISTORY_CHANGED 3", lost);
+        assertEverywhere("HISTORY_CHANGED 3", lostLater);
+        for (Offset intact : List.of(early, saved, fresh, new Offset(lost.offset()))) {
+            assertEverywhere(SERVED, intact);
+        }
+    }
+
+    @Test
+    @DisplayName("is refused if the saved log has other records at its offsets, from a leader that was deposed")
+    void otherRecordsBeforeTheBreak() {
+        append(1, "saved");
+        VirtualNode deposed = cluster.leader(orders);
+        cluster.all().stream().filter(node -> node != deposed).forEach(node -> cluster.network()
+                .isolate(node.id()));
+        VirtualCluster.send(VirtualCluster.target(deposed, orders), plain("never", "acknowledged", "but saved"));
+        cluster.run(20);
+        List<SimulatedDisk> backup = backUp();
+        deposed.kill();
+        cluster.all().forEach(node -> cluster.network().heal(node.id()));
+        Offset lost = append(1, "lost");
+        assertEquals(2, lost.offset());
+
+        // Without one of the others, only the deposed leader's longer log can win the election.
+        VirtualNode late = cluster.all().stream()
+                .filter(node -> node != deposed)
+                .findFirst()
+                .orElseThrow();
+        putBack(backup);
+        cluster.all().stream().filter(node -> node != late).forEach(VirtualNode::start);
+        cluster.leader(orders);
+        late.start();
+        cluster.awaitReady();
+
+        assertEquals(4, marks(cluster.leader(orders), orders).highWatermark());
+        assertEverywhere("HISTORY_CHANGED 2", lost);
+    }
+
+    @Test
+    @DisplayName("is refused when the break has been trimmed away, and goes on from the low-water mark")
+    void trimmedBreak() {
+        append(1, "saved");
+        List<SimulatedDisk> backup = backUp();
+        Offset lost = append(3, "lost");
+        Offset lostFar = append(36, "lost");
+        restore(backup);
+        Offset fresh = append(44, LARGE);
+
+        trimAndDelete(35);
+
+        assertEverywhere("HISTORY_CHANGED 35", lost);
+        assertEverywhere("HISTORY_CHANGED 35", lostFar);
+        assertEverywhere(SERVED, fresh);
+    }
+
+    private void trimAndDelete(long offset) {
+        cluster.trim(orders, offset).value();
+        cluster.await("the first segment to be deleted", () -> cluster.all().stream()
+                .allMatch(node -> node.disk().list(Path.of("/data/groups/" + groupId)).stream()
+                        .noneMatch(file -> file.matches("0*1[.]log"))));
+    }
+
+    @Test
+    @DisplayName("is served after changes of leader, trims and restarts, also by a replica that lags")
+    void ordinary() {
+        Offset first = append(1, LARGE);
+        changeLeader();
+        Offset atTrim = append(34, LARGE);
+        changeLeader();
+        VirtualNode lagging = cluster.follower(orders);
+        assertEverywhere(SERVED, first);
+        cluster.network().isolate(lagging.id());
+        Offset last = append(10, LARGE);
+        Offset unheardOf = new Offset(last.offset(), last.lastGeneration() + 1);
+
+        assertEquals("BEYOND_TAIL", outcome(lagging, last, Freshness.of(ReadConsistency.LOCAL)));
+        assertEquals("BEYOND_TAIL", outcome(lagging, unheardOf, Freshness.of(ReadConsistency.LOCAL)));
+        cluster.network().heal(lagging.id());
+        trimAndDelete(35);
+        cluster.all().forEach(VirtualNode::crash);
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+        assertEverywhere("TRIMMED", first);
+        assertEverywhere(SERVED, atTrim);
+        assertEverywhere(SERVED, last);
+    }
+
+    @Test
+    @DisplayName(
+            "is served without a break even if the log has other generations, as the markers of an accepted loss may")
+    void guessedGenerations() {
+        Offset first = append(1, "a");
+        changeLeader();
+        Offset second = append(2, "b");
+
+        assertEverywhere(SERVED, new Offset(first.offset(), second.lastGeneration()));
+        assertEverywhere(SERVED, new Offset(second.offset(), first.lastGeneration()));
+    }
+
+    @Test
+    @DisplayName("is refused after a second restore, if its generation is newer than all that the log has")
+    void restoredAgain() {
+        append(2, "saved");
+        List<SimulatedDisk> backup = backUp();
+        restore(backup);
+        for (int election = 0; election < 4; election++) {
+            changeLeader();
+        }
+        Offset lost = append(2, "lost");
+        restore(backup);
+        append(5, "new");
+
+        assertEquals("HISTORY_CHANGED 2", outcome(cluster.leader(orders), lost, Freshness.of(ReadConsistency.LEADER)));
+    }
+
+    @Test
+    @DisplayName("is refused after a second restore that has raised the generation a little further than the first")
+    void restoredAgainLater() {
+        append(2, "saved");
+        List<SimulatedDisk> backup = backUp();
+        restore(backup);
+        Offset lost = append(2, "lost");
+        jump += 60;
+        restore(backup);
+        append(5, "new");
+
+        assertEverywhere("HISTORY_CHANGED 2", lost);
+    }
+
+    @Test
+    @DisplayName("is refused as an invalid session if only its token has seen the lost records")
+    void session() {
+        append(1, "saved");
+        Freshness saved = sessionAtEnd();
+        List<SimulatedDisk> backup = backUp();
+        append(2, "lost");
+        Freshness lost = sessionAtEnd();
+        restore(backup);
+        append(5, "new");
+
+        for (VirtualNode node : cluster.all()) {
+            Answer<Marks> tail = new Answer<>();
+            node.api().tail(orders, lost, tail::take);
+            cluster.await("the tail", tail::isThere);
+            assertEquals(Refusal.Reason.INVALID_SESSION, tail.refusal().reason());
+            assertTrue(tail.refusal().message().contains("history changed"));
+            assertEquals("INVALID_SESSION", outcome(node, new Offset(0), lost));
+            assertEquals(SERVED, outcome(node, new Offset(0), saved));
+        }
+    }
+
+    private Freshness sessionAtEnd() {
+        Marks end = marks(cluster.leader(orders), orders);
+        return Freshness.session(SessionToken.parse(
+                SessionToken.of("test", groupId, new Seen(0, end.highWatermark(), end.lastGeneration()))
+                        .text()));
+    }
+
+    @Test
+    @DisplayName("can ask the leader where a generation ends")
+    void generationEnd() {
+        long first = append(2, "a").lastGeneration();
+        restore(backUp());
+        long second = append(3, "b").lastGeneration();
+
+        assertEquals(new GenerationEnd(first, 2), endOf(first));
+        assertEquals(new GenerationEnd(first, 2), endOf(first + 1_000));
+        assertEquals(new GenerationEnd(second, 5), endOf(second));
+    }
+
+    private GenerationEnd endOf(long generation) {
+        Answer<GenerationEnd> end = new Answer<>();
+        cluster.leader(orders).api().findGenerationEnd(orders, generation, end::take);
+        cluster.await("the end of a generation", end::isThere);
+        return end.value();
+    }
+}
