@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 
 /** Starts a cluster of one node in this process, on free ports. */
@@ -34,12 +35,13 @@ final class OneNode {
 
     private static QuorateServer start(Path directory, Map<String, String> environment, List<Integer> ports)
             throws InterruptedException {
+        Map<String, String> variables = new TreeMap<>(environment);
+        variables.putIfAbsent("QUORATE_CLUSTER_ID", "verbs");
         QuorateServer server = QuorateServer.start(ServerOptions.of(
                 NodeConfigLoader.load(
                         Optional.empty(),
-                        environment,
+                        variables,
                         List.of(
-                                "cluster.id=verbs",
                                 "cluster.nodes=1@127.0.0.1:" + ports.get(0),
                                 "node.id=1",
                                 "client.listen=127.0.0.1:" + ports.get(1),

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
@@ -80,21 +81,27 @@ class SupportBundleTest {
         ok("acl add watcher --allow describe --cluster");
         ran.put("watcher", run("support bundle denied.zip --token-file watcher"));
         ran.put("running", run("support bundle running.zip --data-dir node-2"));
+        // The first commit has made a topic of many partitions, and has waited for only one of their leaders.
+        awaitStatus("the cluster is not healthy", status -> status.exitCode() == 0);
         QUESTIONS.forEach(question -> ran.put(question, run(question)));
         ran.put("events", run("events orders --node 2"));
         ran.put("whole", run("support bundle whole.zip"));
 
         nodes.get(1).stop(Duration.ZERO);
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (!run("cluster status").out().contains("no quorum")) {
-            assertTrue(System.nanoTime() < deadline, "node 1 has not noticed the outage");
-            Pause.millis(20);
-        }
+        awaitStatus("node 1 has not noticed the outage", status -> status.out().contains("no quorum"));
         ran.put("outage", run("support bundle outage.zip --data-dir node-2"));
 
         nodes.get(0).stop(Duration.ZERO);
         ran.put("nothing", run("support bundle nothing.zip"));
         ran.put("stopped", run("support bundle stopped.zip --data-dir node-1 --data-dir node-2"));
+    }
+
+    private static void awaitStatus(String otherwise, Predicate<Ran> wanted) {
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        while (!wanted.test(run("cluster status"))) {
+            assertTrue(System.nanoTime() < deadline, otherwise);
+            Pause.millis(20);
+        }
     }
 
     private static QuorateServer start(int node, String setting) {
@@ -297,6 +304,25 @@ class SupportBundleTest {
         says(0, "no node answers", ran.get("stopped"));
         says(0, "orders/", run("events --node 1 --from stopped.zip"));
         says(4, "NOT_IN_BUNDLE", run("explain --from stopped.zip"));
+    }
+
+    @Test
+    @DisplayName("takes nothing from another node that answers at the address that a node advertises")
+    void wrongAddress(@TempDir Path own) throws Exception {
+        try (QuorateServer other = OneNode.start(own.resolve("other"), Map.of("QUORATE_CLUSTER_ID", "other"));
+                QuorateServer node = OneNode.start(own, Map.of("QUORATE_CLIENT_ADVERTISE", other.clientAddress()))) {
+            Path file = own.resolve("wrong.zip");
+
+            Ran made = new CliUnderTest(own, Map.of())
+                    .run("support", "bundle", file.toString(), "-b", "127.0.0.1:" + node.clientPort());
+
+            says(0, "node 1 of the cluster other answers at " + other.clientAddress(), made);
+            assertEquals(
+                    List.of("nodes/1/view.pb", "nodes/1/view.txt"),
+                    unzip(file.toString()).keySet().stream()
+                            .filter(name -> name.startsWith("nodes/"))
+                            .toList());
+        }
     }
 
     @Test

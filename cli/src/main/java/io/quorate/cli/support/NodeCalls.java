@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.support;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.CallOptions;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
@@ -12,6 +14,8 @@ import io.quorate.cli.base.Pause;
 import io.quorate.cli.bundle.Part;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.grpc.DirectChannels;
+import io.quorate.v1.ClusterServiceGrpc;
+import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
 import java.time.Duration;
 import java.util.List;
@@ -27,13 +31,18 @@ final class NodeCalls implements AutoCloseable {
     private final DirectChannels channels;
     private final Duration timeout;
     private final List<String> missing;
+    private final Map<Integer, DescribeClusterResponse> views;
     private final Map<Integer, String> addresses = new TreeMap<>();
+
+    /** By node id: whether that node is the one that answers at its address. */
+    private final Map<Integer, Boolean> reached = new TreeMap<>();
 
     NodeCalls(
             ClientConfig config, Map<Integer, DescribeClusterResponse> views, Duration timeout, List<String> missing) {
         this.channels = new DirectChannels(config);
         this.timeout = timeout;
         this.missing = missing;
+        this.views = views;
         views.forEach((id, view) -> view.getNodesList().stream()
                 .filter(node ->
                         node.getNodeId() == id && !node.getClientAddress().isEmpty())
@@ -53,6 +62,29 @@ final class NodeCalls implements AutoCloseable {
         if (address == null) {
             return lack(what, "node " + node + " has not answered");
         }
+        return reached.computeIfAbsent(node, id -> isAt(id, address))
+                ? call(node, address, what, method, request)
+                : Optional.empty();
+    }
+
+    /** A view may have come through a bootstrap address, while a wrong {@code client.advertise} leads elsewhere. */
+    private boolean isAt(int node, String address) {
+        String what = "all but the view of node " + node;
+        String clusterId = requireNonNull(views.get(node)).getClusterId();
+        DescribeClusterRequest request =
+                DescribeClusterRequest.newBuilder().setLocal(true).build();
+        return call(node, address, what, ClusterServiceGrpc.getDescribeClusterMethod(), request)
+                .flatMap(found ->
+                        found.getNodeId() == node && found.getClusterId().equals(clusterId)
+                                ? Optional.of(found)
+                                : lack(
+                                        what,
+                                        "node " + found.getNodeId() + " of the cluster " + found.getClusterId()
+                                                + " answers at " + address + "; correct client.advertise"))
+                .isPresent();
+    }
+
+    private <Q, P> Optional<P> call(int node, String address, String what, MethodDescriptor<Q, P> method, Q request) {
         Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
         CallOptions options = CallOptions.DEFAULT.withDeadline(deadline).withMaxInboundMessageSize(Part.MAX_BYTES);
         while (true) {
