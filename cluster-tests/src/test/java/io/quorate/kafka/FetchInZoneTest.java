@@ -60,15 +60,13 @@ class FetchInZoneTest {
     private static TestNode followerOfNew(String topic) {
         cluster.createTopic(topic, 1);
         append(cluster, topic, 0, ONE);
-        int leader = cluster.leader(topic, 0).id();
-        int follower = leader % 3 + 1;
-        // The winner of the first election becomes the preferred leader. Otherwise it would hand over during the test.
-        cluster.client().admin().movePartition(topic, 0, List.of(leader, follower, follower % 3 + 1));
+        TestNode follower = cluster.node(cluster.leader(topic, 0).id() % 3 + 1);
         Await.until(
-                "node " + leader + " leads",
+                follower + " knows of the commit",
                 LIMIT,
-                () -> cluster.leader(topic, 0).id() == leader);
-        return cluster.node(follower);
+                () -> cluster.client().admin().describeCluster(follower.address()).localGroups().stream()
+                        .anyMatch(replica -> replica.topic().equals(topic) && replica.highWatermark() == 1));
+        return follower;
     }
 
     private static String zoneOf(TestNode node) {

@@ -61,7 +61,8 @@ class FreshnessLiveTest {
         cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withHttp());
         cutOff = cluster.node(3);
         healthy = cluster.node(1);
-        for (String topic : List.of("own", "seen", "causal", "guest", "quiet", "followed", "http", "header")) {
+        List<String> topics = List.of("own", "seen", "causal", "guest", "quiet", "followed", "http", "header");
+        for (String topic : topics) {
             cluster.createTopic(topic, 1);
             append(cluster.client(), topic, "old");
             awaitCaughtUp(cutOff, topic);
@@ -70,6 +71,9 @@ class FreshnessLiveTest {
                 .reader("followed", 0, at(ReadConsistency.BOUNDED).withFollow(true));
         assertEquals(1, following.poll(PATIENCE).size());
         cutOff.isolate();
+        // The others notice the silence only after an election timeout.
+        cluster.registryLeader();
+        topics.forEach(topic -> cluster.leader(topic, 0));
     }
 
     @AfterAll

@@ -72,6 +72,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -88,8 +89,11 @@ class InspectionTest {
 
     @BeforeAll
     static void start() {
-        cluster = TestCluster.start(
-                TestClusterConfig.ofNodes(3).withHttp().withSetting("log.retention_check_interval_ms", "200"));
+        cluster = TestCluster.start(TestClusterConfig.ofNodes(3)
+                .withHttp()
+                .withSetting("log.retention_check_interval_ms", "200")
+                // A node that is silent for this long causes elections, and wakes idle partitions.
+                .withSetting("raft.election_timeout_ticks", "100"));
         channels = new DirectChannels(cluster.clientConfig());
     }
 
@@ -97,6 +101,17 @@ class InspectionTest {
     static void stop() {
         channels.close();
         cluster.close();
+    }
+
+    /** A node that has missed a question gets little time for the next ones, until it has answered again. */
+    @BeforeEach
+    void awaitAllReports() {
+        cluster.nodes().forEach(node -> status(node.id(), InspectionTest::isHealthyAndWhole));
+    }
+
+    private static boolean isHealthyAndWhole(ClusterStatus status) {
+        return status.getHealth() == Health.HEALTH_HEALTHY
+                && status.getCoverage().getSilentNodeIdsCount() == 0;
     }
 
     @AfterEach
@@ -173,7 +188,7 @@ class InspectionTest {
     void outage() {
         cluster.createTopic("story", 1);
         append("story", 0, 7);
-        ClusterStatus healthy = status(1, status -> status.getHealth() == Health.HEALTH_HEALTHY);
+        ClusterStatus healthy = status(1, InspectionTest::isHealthyAndWhole);
         assertTrue(healthy.getAnyNodeMayFail());
         assertEquals(
                 List.of(LinkState.LINK_STATE_UP),
@@ -190,7 +205,12 @@ class InspectionTest {
                             && row.getEvent().getKind() == EventKind.EVENT_KIND_PEER_DISCONNECTED);
         });
 
-        ClusterStatus degraded = status(asked, status -> status.getHealth() == Health.HEALTH_DEGRADED);
+        ClusterStatus degraded = status(
+                asked,
+                status -> status.getHealth() == Health.HEALTH_DEGRADED
+                        && status.getPartitions().getUnavailable() == 0
+                        && status.getMetadataLeaderId() != 0
+                        && !status.getCoverage().getSilentNodeIdsList().contains(third));
         assertEquals(List.of(leader.id()), degraded.getCoverage().getSilentNodeIdsList());
         assertTrue(
                 degraded.getSentence()
@@ -277,7 +297,6 @@ class InspectionTest {
     @Test
     @DisplayName("names a node that hangs as silent, and answers without it")
     void paused() {
-        status(1, status -> status.getHealth() == Health.HEALTH_HEALTHY);
         cluster.node(3).pause();
 
         ClusterStatus status =
@@ -425,10 +444,14 @@ class InspectionTest {
         assertTrue(settings.get("events.max_bytes").endsWith(" SETTING_SOURCE_DEFAULT"));
 
         cluster.createTopic("busy", 1);
-        append("busy", 0, 1_000);
         await(
                 "a point has the appends",
-                () -> at(1).getHistory(GetHistoryRequest.getDefaultInstance()).getPointsList(),
+                () -> {
+                    // Each node counts its own seconds, so a single append may fall between two points.
+                    append("busy", 0, 100);
+                    return at(1).getHistory(GetHistoryRequest.getDefaultInstance())
+                            .getPointsList();
+                },
                 points -> points.stream()
                         .map(HistoryPoint::getFigures)
                         .anyMatch(figures -> figures.getAppendRecordsPerSecond() > 100

@@ -16,7 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
@@ -37,6 +39,7 @@ public final class LiveCluster implements AutoCloseable {
     static final Duration START_LIMIT = Duration.ofSeconds(60);
     static final Duration FAILOVER_LIMIT = Duration.ofSeconds(30);
 
+    private static final Set<Integer> GIVEN = ConcurrentHashMap.newKeySet();
     private static final List<LiveCluster> OPEN = new CopyOnWriteArrayList<>();
 
     private final Path directory;
@@ -304,9 +307,12 @@ public final class LiveCluster implements AutoCloseable {
         }
     }
 
-    /** Finds different ports that are free now. */
+    /** Finds ports that are free now. It gives none twice, since that of a node that is down would look free. */
     public static List<Integer> freePorts(int count) {
-        return Stream.generate(LiveCluster::freePort).distinct().limit(count).toList();
+        return Stream.generate(LiveCluster::freePort)
+                .filter(GIVEN::add)
+                .limit(count)
+                .toList();
     }
 
     private static int freePort() {

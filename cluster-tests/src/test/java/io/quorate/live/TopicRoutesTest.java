@@ -50,6 +50,8 @@ class TopicRoutesTest {
             .version(HttpClient.Version.HTTP_1_1)
             .build();
 
+    private static final Duration SOON = Duration.ofSeconds(20);
+
     private static TestCluster cluster;
 
     @BeforeAll
@@ -88,6 +90,19 @@ class TopicRoutesTest {
     private static void create(String topic, int partitions, int replicas) throws Exception {
         String json = "{'topic':'%s','partitions':%d,'replicationFactor':%d}".formatted(topic, partitions, replicas);
         assertFalse(send(cluster.node(1), "POST", "", json).has("error"));
+    }
+
+    /** A node spreads records over the partitions that it knows, and a follower hears of new ones after the answer. */
+    private static void grow(String topic, int partitions) throws Exception {
+        TestNode node = cluster.node(2);
+        assertFalse(send(node, "PATCH", "/" + topic, "{'partitions':" + partitions + "}")
+                .has("error"));
+        Await.until(
+                node + " knows the new partitions",
+                SOON,
+                () -> all(send(node, "GET", "/" + topic, "").getAsJsonObject("topic"), "partitions")
+                                .size()
+                        == partitions);
     }
 
     private static String numbered(int from, int until, String padding) {
@@ -182,7 +197,7 @@ class TopicRoutesTest {
         cluster.createTopic("once", 2);
         String body = numbered(0, 20, "").replace("[", "[{'value':'keyless'},");
         JsonObject first = send(cluster.node(1), "POST", "/once/records", body, "Idempotency-Key", "k");
-        send(cluster.node(2), "PATCH", "/once", "{'partitions':5}");
+        grow("once", 5);
         cluster.node(1).stop();
 
         JsonObject retry = send(cluster.node(3), "POST", "/once/records", body, "Idempotency-Key", "k");
@@ -205,11 +220,11 @@ class TopicRoutesTest {
             follower.take(events, 10);
             append("followed", 10, 20, "");
             follower.take(events, 20);
-            send(cluster.node(2), "PATCH", "/followed", "{'partitions':6}");
+            grow("followed", 6);
             append("followed", 20, 60, "");
             follower.take(events, 55);
         }
-        send(cluster.node(2), "PATCH", "/followed", "{'partitions':7}");
+        grow("followed", 7);
         append("followed", 60, 100, "x".repeat(100_000));
         try (BufferedReader events = open(
                 cluster.node(3),
@@ -238,6 +253,11 @@ class TopicRoutesTest {
         try (BufferedReader lines = open(cluster.node(1), "/doomed/records");
                 BufferedReader document = open(cluster.node(2), "/doomed/records", "Accept", "application/json")) {
             send(cluster.node(3), "DELETE", "/doomed", "");
+            // A node that has not heard of the deletion yet could serve the rest.
+            for (TestNode node : cluster.nodes()) {
+                Await.until(node + " has no such topic", SOON, () -> send(node, "GET", "/doomed", "")
+                        .has("error"));
+            }
 
             assertThrows(IOException.class, () -> lines.skip(Long.MAX_VALUE));
             assertThrows(IOException.class, () -> document.skip(Long.MAX_VALUE));

@@ -3,7 +3,6 @@ package io.quorate.examples;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.quorate.client.Admin;
 import io.quorate.client.ReadConsistency;
 import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;
@@ -22,25 +21,14 @@ public final class WatchedLog {
     private final String topic;
     private final List<TestNode> leaderFirst;
 
-    public WatchedLog(TestCluster cluster, String prefix) {
+    public WatchedLog(TestCluster cluster, String topic) {
         this.cluster = cluster;
-        topic = topicWithStableLeader(cluster, prefix);
+        this.topic = topic;
+        cluster.createTopic(topic, 1);
         TestNode leader = cluster.leader(topic, 0);
         leaderFirst = cluster.nodes().stream()
                 .sorted(Comparator.comparing(node -> !node.equals(leader)))
                 .toList();
-    }
-
-    /** Any replica may win the first election. All but the preferred one would hand over in the middle of the test. */
-    private static String topicWithStableLeader(TestCluster cluster, String prefix) {
-        for (int attempt = 1; ; attempt++) {
-            String topic = prefix + "-" + attempt;
-            Admin.TopicInfo created = cluster.client().admin().createTopic(topic, 1, 0);
-            int preferred = created.partitions().get(0).replicas().get(0);
-            if (cluster.leader(topic, 0).id() == preferred) {
-                return topic;
-            }
-        }
     }
 
     public String topic() {

@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.testkit;
 
+import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.Tls;
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.ReplicaRole;
 import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TopicPartition;
 import io.quorate.node.config.NodeConfigLoader;
 import io.quorate.node.server.ServerOptions;
 import java.io.IOException;
@@ -22,6 +26,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -142,13 +148,61 @@ public final class TestCluster implements AutoCloseable {
         return directory;
     }
 
-    /** Creates a topic with the default number of replicas, and waits until each partition has a leader. */
+    /**
+     * Creates a topic with the default number of replicas. Waits until all replicas run, and each partition has the
+     * leader that it will keep until a fault.
+     */
     public void createTopic(String topic, int partitions) {
-        int created =
-                client().admin().createTopic(topic, partitions, 0).partitions().size();
+        // By group id, since a node may still have replicas of a deleted topic with this name.
+        Map<Long, Integer> preferred = client().admin().createTopic(topic, partitions, 0).partitions().stream()
+                .collect(Collectors.toMap(
+                        PartitionInfo::groupId,
+                        partition -> partition.replicas().get(0)));
+        Set<Long> kept = ConcurrentHashMap.newKeySet();
         Patience.until(
-                () -> leaders(groupsOf(topic)).size() == created,
+                () -> countSettled(preferred, kept) == preferred.size()
+                        && leaders(groupsOf(topic)).size() == preferred.size(),
                 () -> "some partitions of " + topic + " have no leader: " + nodes);
+    }
+
+    private long countSettled(Map<Long, Integer> preferred, Set<Long> kept) {
+        return ask(NodeApi::view).stream()
+                .flatMap(view -> view.localGroups().stream())
+                .filter(group -> preferred.containsKey(group.groupId()) && leadsAllReplicas(group))
+                .filter(leader -> staysLeader(leader, preferred.getOrDefault(leader.groupId(), 0), kept))
+                .map(GroupView::groupId)
+                .distinct()
+                .count();
+    }
+
+    private boolean leadsAllReplicas(GroupView group) {
+        return group.role() == ReplicaRole.LEADER
+                && group.appliedIndex() > 0
+                && group.followers().stream()
+                        .allMatch(follower -> follower.matchIndex() > 0
+                                || !node(follower.nodeId()).takesPart());
+    }
+
+    /**
+     * Any replica may win the first election. All but the preferred one would hand over some seconds later, in the
+     * middle of a test. So this asks for the hand-over now.
+     *
+     * @param kept gets the groups whose preferred replica cannot lead
+     */
+    private boolean staysLeader(GroupView leader, int preferred, Set<Long> kept) {
+        if (leader.leaderId() == preferred || kept.contains(leader.groupId())) {
+            return true;
+        }
+        ClusterChange elect = new ClusterChange.ElectLeader(new TopicPartition(leader.topic(), leader.partition()));
+        node(leader.leaderId()).ask(api -> {
+            api.changeCluster(elect, answer -> {
+                if (answer.isRefusedAs(Refusal.Reason.CHANGE_REFUSED)) {
+                    kept.add(leader.groupId());
+                }
+            });
+            return true;
+        });
+        return false;
     }
 
     /**

@@ -227,6 +227,9 @@ class RecordPublisherTest extends ConsumerFixture {
             probe.next(Delivery.class).acknowledge();
             append(1, 1);
             coordinator.assign(grant(0, 7), grant(1, 8).setCommitted(0));
+            while (heard.size() < 2) {
+                Thread.onSpinWait();
+            }
 
             assertNull(probe.signals.poll(patience.toMillis() + 200, TimeUnit.MILLISECONDS));
             assertEquals(List.of("assigned " + Set.of(FIRST), "assigned " + Set.of(SECOND)), heard);

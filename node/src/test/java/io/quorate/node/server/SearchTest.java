@@ -27,6 +27,7 @@ import io.quorate.v1.TopicServiceGrpc;
 import io.quorate.v1.TrimRequest;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Predicate;
@@ -99,8 +100,21 @@ class SearchTest {
                         .setPartitions(PARTITIONS)
                         .setReplicationFactor(1)
                         .build());
-        Await.until("leaders", () -> IntStream.range(0, PARTITIONS)
-                .allMatch(partition -> cluster.leaderOf(topic, partition) != 0));
+        Await.until("leaders that take appends", () -> IntStream.range(0, PARTITIONS)
+                .allMatch(partition -> looksAtBatches(topic, partition)));
+    }
+
+    /** A node that has just started leads before it takes appends. The batch is corrupt, so the log stays empty. */
+    private static boolean looksAtBatches(String topic, int partition) {
+        AppendRequest corrupt = AppendRequest.newBuilder()
+                .setTopic(topic)
+                .setPartition(partition)
+                .setBatch(copyFromUtf8("no batch"))
+                .build();
+        return assertThrows(StatusRuntimeException.class, () -> LogServiceGrpc.newBlockingStub(cluster.channel(1))
+                        .append(corrupt))
+                .getMessage()
+                .contains("CORRUPT_BATCH");
     }
 
     private static void append(String topic, int partition, List<PlainRecord> records) {
@@ -233,8 +247,11 @@ class SearchTest {
         Stream.of(0, 0, 0, 1).forEach(partition -> append("large", partition, values(large)));
         append("large", 2, values("ab!"));
 
-        List<TopicRecord> cut = search(in("large").setMaxValueBytes(3).setContains(copyFromUtf8("!")))
-                .getRecordsList();
+        List<TopicRecord> cut =
+                search(in("large").setMaxValueBytes(3).setContains(copyFromUtf8("!"))).getRecordsList().stream()
+                        // The times of two nodes may differ by more than an append takes.
+                        .sorted(Comparator.comparing(TopicRecord::getPartition))
+                        .toList();
         SearchResponse whole = search(in("large"));
 
         assertEquals(
