@@ -18,7 +18,9 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -208,10 +210,13 @@ class FlightRecorderTest {
         VirtualNode slow = cluster.follower(demo);
         slow.hangDisk();
         cluster.append(demo, plain("x"));
-        cluster.await("the follower to lag", () -> !events(leader, EventKind.FOLLOWER_LAGS)
-                .isEmpty());
+        // The same node may lead the registry, in which the follower lags too.
+        Supplier<Optional<NodeEvent>> ofPartition = () -> events(leader, EventKind.FOLLOWER_LAGS).stream()
+                .filter(event -> event.groupId() != 0)
+                .findFirst();
+        cluster.await("the follower to lag", () -> ofPartition.get().isPresent());
 
-        NodeEvent lags = events(leader, EventKind.FOLLOWER_LAGS).get(0);
+        NodeEvent lags = ofPartition.get().orElseThrow();
         assertEquals(slow.id().value(), lags.peer());
         assertTrue(lags.detail().startsWith("1 entries behind"), lags.detail());
         assertEquals(1, events(slow, EventKind.DISK_STALLED).size());
