@@ -533,6 +533,10 @@ final class AdmittedNode {
     }
 
     void hearClock(NodeId peer, PeerMessage.Status status) {
+        if (status.clock().isPresent() && !time.hasHeard(peer)) {
+            // The peer has dropped the clocks that came before its admission, and takes no appends without them.
+            sendStatus(peer);
+        }
         status.clock().ifPresentOrElse(clock -> time.hear(peer, clock), time::hearPeerWithoutClock);
     }
 

@@ -175,6 +175,10 @@ public final class ClusterClock {
         return new ClockReading(own, Math.max(0, steady.steadySince(own, monotonicMillis())));
     }
 
+    public boolean hasHeard(NodeId peer) {
+        return peers.containsKey(peer);
+    }
+
     /** Records the clock of another member. */
     public void hear(NodeId peer, ClockReading reading) {
         long monotonic = monotonicMillis();

@@ -4,6 +4,7 @@ package io.quorate.node.cluster;
 import static io.quorate.node.cluster.VirtualCluster.batch;
 import static io.quorate.node.cluster.VirtualCluster.marks;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.EventKind;
@@ -14,6 +15,7 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.seam.PeerMessage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -152,6 +154,29 @@ class WrongClocksTest {
 
         assertTrue(early.refusal.message().contains("comparing its clock"), early.refusal::message);
         assertEquals(1, cluster.append(single, batch(77, 0, 1, "second")).baseOffset);
+    }
+
+    @Test
+    @DisplayName("are ruled out at once on the founder that is admitted last, so that it takes appends")
+    void admittedLast() {
+        VirtualCluster fresh = new VirtualCluster(3);
+        fresh.all().forEach(VirtualNode::start);
+        long lastDisk = fresh.node(1).runtime().incarnation();
+        fresh.network()
+                .drop((from, message) ->
+                        message instanceof PeerMessage.Standing standing && standing.incarnation() == lastDisk);
+        fresh.run(2_500);
+        fresh.network().drop((from, message) -> false);
+        fresh.awaitReady();
+        fresh.create("single", 1, 1, 0).value();
+        TopicPartition single = new TopicPartition("single", 0, 0);
+        assertEquals(fresh.node(1), fresh.leader(single));
+
+        VirtualCluster.Append first =
+                VirtualCluster.send(VirtualCluster.target(fresh.node(1), single), batch(77, 0, 0, "first"));
+        fresh.run(10);
+
+        assertNull(first.refusal);
     }
 
     private List<EventKind> clockEvents(VirtualNode node) {
