@@ -20,7 +20,8 @@ while true; do
             '{'*) refusal=$line ;; # The request itself is refused.
             '') # Only an empty line completes an event. A broken connection may have cut off the last one.
                 [[ $event != refusal ]] || refusal=$data
-                [[ $event != record || -z $data ]] || printf '{"position":"%s",%s\n' "$id" "${data#\{}"
+                IFS=: read -r group offset _ <<<"$id" # The rest of the id is a generation.
+                [[ $event != record || -z $data ]] || printf '{"position":"%s",%s\n' "$group:$offset" "${data#\{}"
                 position=$id event=record data=''
                 ;;
         esac

@@ -197,6 +197,23 @@ public final class QuorateClient implements AutoCloseable {
     }
 
     /**
+     * Opens a reader that goes on after a record that the application has seen. If a recovery or a restore from a backup
+     * has lost that record, {@code poll} fails as HISTORY_CHANGED.
+     *
+     * @param config its position is the offset after that record
+     * @param lastGeneration the {@link ReceivedRecord#generation} of that record
+     */
+    public Reader reader(String topic, int partition, ReaderConfig config, long lastGeneration) {
+        checkOpen();
+        if (!(config.position() instanceof Position.Offset) || lastGeneration < 0) {
+            throw new IllegalArgumentException("the position is " + config.position() + " and lastGeneration is "
+                    + lastGeneration + "; give the offset after a record, and that record's generation");
+        }
+        ReadStart start = loop.await(ReadStart.at(config.position(), cluster, topic, partition, ReadSource.of(config)));
+        return opened(() -> PartitionReader.open(readers, topic, partition, config, start.after(lastGeneration)));
+    }
+
+    /**
      * Opens a reader of all partitions of a topic. If it follows, it also reads partitions that the topic gets later.
      *
      * @param config the position applies to each partition, so it cannot be an offset. The limit counts the records of

@@ -10,7 +10,8 @@ import java.util.Optional;
  * time.
  *
  * <p>A topic that is deleted and created again is another topic with other offsets. A read that began in the old topic
- * does not continue in the new one: it fails with TOPIC_RECREATED.
+ * does not continue in the new one: it fails with TOPIC_RECREATED. A reader that has seen records which a recovery or
+ * a restore has lost fails with HISTORY_CHANGED.
  */
 public interface Reader extends AutoCloseable {
     /**

@@ -53,6 +53,7 @@ import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -140,6 +141,12 @@ final class ApiRights {
                                 .setName(TOPIC)
                                 .setPartitions(
                                         List.of(new ListOffsetsRequestData.ListOffsetsPartition().setTimestamp(-1))))));
+        OffsetForLeaderEpochRequestData epochEnd = new OffsetForLeaderEpochRequestData().setReplicaId(-1);
+        epochEnd.topics()
+                .add(new OffsetForLeaderEpochRequestData.OffsetForLeaderTopic()
+                        .setTopic(TOPIC)
+                        .setPartitions(List.of(new OffsetForLeaderEpochRequestData.OffsetForLeaderPartition())));
+        add("describe topic orders", epochEnd);
         add(
                 "delete topic orders",
                 new DeleteRecordsRequestData()

@@ -2,6 +2,7 @@
 package io.quorate.cli.base;
 
 import io.quorate.client.QuorateException;
+import io.quorate.node.text.ShellWords;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
@@ -96,6 +97,13 @@ public final class CliException extends RuntimeException {
     private static String hintFor(QuorateException e) {
         // After a timeout, the last refusal by the cluster explains more than the timeout.
         String reason = e.lastRefusal().map(QuorateException::reason).orElse(e.reason());
+        if (reason.equals("HISTORY_CHANGED") && e.metadata().containsKey("topic")) {
+            String partition = e.metadata().get("topic") + "/" + e.metadata().get("partition");
+            long offset = e.nextOffset().orElse(0);
+            return "the records that were printed from offset " + offset + " on may be lost; quorate read "
+                    + ShellWords.name(partition, "--from " + offset)
+                    + " reads on from there, and quorate group reset moves a group there";
+        }
         if (!OUTAGES.contains(reason)) {
             return hintFor(reason);
         }

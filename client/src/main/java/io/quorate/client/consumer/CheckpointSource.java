@@ -8,4 +8,12 @@ import java.util.Optional;
 public interface CheckpointSource {
     /** The stored checkpoint of the partition; empty if there is none. Called on the polling thread. */
     Optional<Checkpoint> load(TopicPartition partition);
+
+    /**
+     * The same checkpoint with its generation; consumers call this one. Override it if the generation is stored.
+     * Otherwise a consumer that starts here cannot be told that the partition's history has changed.
+     */
+    default Optional<StoredCheckpoint> loadWithGeneration(TopicPartition partition) {
+        return load(partition).map(checkpoint -> new StoredCheckpoint(checkpoint, 0));
+    }
 }

@@ -18,4 +18,14 @@ public interface CheckpointStore<T> extends CheckpointSource {
      */
     boolean advance(Optional<Checkpoint> expected, Checkpoint next, Consumer.Handler<T, Exception> effect)
             throws Exception;
+
+    /**
+     * As {@link #advance}, and also compares and stores the generation; {@link IdempotentHandler} calls this one. Override
+     * it together with {@link #loadWithGeneration}.
+     */
+    default boolean advanceWithGeneration(
+            Optional<StoredCheckpoint> expected, StoredCheckpoint next, Consumer.Handler<T, Exception> effect)
+            throws Exception {
+        return advance(expected.map(StoredCheckpoint::checkpoint), next.checkpoint(), effect);
+    }
 }

@@ -27,10 +27,15 @@ public record ConsumedRecord(
      * The offset before which a consumer takes all records of a partition for processed.
      *
      * @param fromCheckpoint whether a {@link CheckpointSource} has named the offset, and not the commit of a group
+     * @param afterChangedHistory whether the application has sought another position after HISTORY_CHANGED
      */
-    public record Origin(long offset, boolean fromCheckpoint) {
+    public record Origin(long offset, boolean fromCheckpoint, boolean afterChangedHistory) {
         /** The application has chosen the place, by its configuration or by a seek. */
         public static final Origin NONE = new Origin(0, false);
+
+        public Origin(long offset, boolean fromCheckpoint) {
+            this(offset, fromCheckpoint, false);
+        }
     }
 
     /** A record without an origin. */
@@ -73,5 +78,10 @@ public record ConsumedRecord(
     /** The place right after this record: commit or store it when the record is processed. */
     public Checkpoint checkpoint() {
         return new Checkpoint(partition, groupId, offset() + 1);
+    }
+
+    /** The {@link #checkpoint} with this record's generation, for an application that stores its own. */
+    public StoredCheckpoint checkpointWithGeneration() {
+        return new StoredCheckpoint(checkpoint(), received.generation());
     }
 }

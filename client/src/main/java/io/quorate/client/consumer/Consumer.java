@@ -36,7 +36,8 @@ public interface Consumer extends AutoCloseable {
      * or the consumer was stopped. The records of the previous call count as processed from now on.
      *
      * @throws GapException at a gap, unless a {@link Gap.Handler} is set
-     * @throws QuorateException if a partition or the membership cannot go on without help
+     * @throws QuorateException if a partition or the membership cannot go on without help. After HISTORY_CHANGED the
+     *         partition, which the metadata names, waits for a {@link #seek} to {@link QuorateException#nextOffset}
      */
     List<ConsumedRecord> poll(Duration timeout);
 

@@ -21,6 +21,9 @@ import org.slf4j.LoggerFactory;
  * throws instead of leaving a hole. If the store is only behind the commit at which a group goes on, the handler logs a
  * warning, since a reset forwards looks the same; see {@link #strict}. Thread-safe if the store and the effect are.
  *
+ * <p>After HISTORY_CHANGED, new records have offsets before the checkpoint. The handler applies them if the store keeps
+ * {@linkplain StoredCheckpoint generations}, or if it has stored that checkpoint itself. Otherwise it throws.
+ *
  * @param <T> an open transaction of the store
  */
 public final class IdempotentHandler<T> implements Consumer.Handler<List<ConsumedRecord>, Exception> {
@@ -39,9 +42,16 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
         }
     }
 
+    /** The last checkpoint that this handler has stored. */
+    private record Applied(StoredCheckpoint checkpoint, Origin origin) {}
+
+    /** A recovery or a restore raises a partition's generation by at least this much. */
+    private static final long GENERATIONS_OF_A_BREAK = 1_000_000;
+
     private static final Logger LOG = LoggerFactory.getLogger(IdempotentHandler.class);
 
     private final Map<TopicPartition, Reached> reached = new ConcurrentHashMap<>();
+    private final Map<TopicPartition, Applied> applied = new ConcurrentHashMap<>();
     private final CheckpointStore<T> store;
     private final Effect<T> effect;
     private final boolean strict;
@@ -80,9 +90,9 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
         ConsumedRecord last = records.get(records.size() - 1);
         // Read before the store, which can only be further unless it has gone back.
         long known = knownOffset(last);
-        Optional<Checkpoint> stored = store.load(partition);
+        Optional<StoredCheckpoint> stored = store.loadWithGeneration(partition);
         while (!applyAfter(stored, known, records)) {
-            Optional<Checkpoint> newer = store.load(partition);
+            Optional<StoredCheckpoint> newer = store.loadWithGeneration(partition);
             if (newer.equals(stored)) {
                 throw new IllegalStateException(
                         "the store refuses to advance " + partition + ", although its checkpoint has not changed");
@@ -122,18 +132,55 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
                 hole);
     }
 
-    private boolean applyAfter(Optional<Checkpoint> stored, long known, List<ConsumedRecord> records) throws Exception {
+    private boolean applyAfter(Optional<StoredCheckpoint> stored, long known, List<ConsumedRecord> records)
+            throws Exception {
+        Optional<StoredCheckpoint> done = stored.map(this::withKnownGeneration);
+        done.ifPresent(checkpoint -> checkSameHistory(checkpoint, records));
         List<ConsumedRecord> fresh = records.stream()
-                .filter(record -> stored.isEmpty() || !stored.get().covers(record))
+                .filter(record -> done.isEmpty() || !done.get().covers(record))
                 .toList();
         if (fresh.isEmpty()) {
             return true;
         }
-        checkNoHole(stored, known, fresh.get(0));
-        return store.advance(stored, fresh.get(fresh.size() - 1).checkpoint(), transaction -> {
+        checkNoHole(stored.map(StoredCheckpoint::checkpoint), known, fresh.get(0));
+        ConsumedRecord last = fresh.get(fresh.size() - 1);
+        boolean advanced = store.advanceWithGeneration(stored, last.checkpointWithGeneration(), transaction -> {
             for (ConsumedRecord record : fresh) {
                 effect.apply(transaction, record);
             }
         });
+        if (advanced) {
+            applied.put(last.partition(), new Applied(last.checkpointWithGeneration(), last.origin()));
+        }
+        return advanced;
+    }
+
+    private StoredCheckpoint withKnownGeneration(StoredCheckpoint stored) {
+        Applied own = applied.get(stored.checkpoint().partition());
+        boolean isOwn = own != null && own.checkpoint().checkpoint().equals(stored.checkpoint());
+        return stored.lastGeneration() == 0 && own != null && isOwn ? own.checkpoint() : stored;
+    }
+
+    /** Without a generation, a record from after a break may be processed, or may only have the offset of a lost one. */
+    private void checkSameHistory(StoredCheckpoint stored, List<ConsumedRecord> records) {
+        Optional<ConsumedRecord> unsure = records.stream()
+                .filter(record -> stored.lastGeneration() == 0
+                        && record.received().generation() >= GENERATIONS_OF_A_BREAK
+                        && stored.covers(record))
+                .findFirst();
+        if (unsure.isEmpty()) {
+            return;
+        }
+        ConsumedRecord first = unsure.get();
+        Applied own = applied.get(first.partition());
+        String doubt = "the checkpoint of " + first.partition() + " is at offset "
+                + stored.checkpoint().nextOffset() + " and has no generation, but the records from offset "
+                + first.offset() + " on were appended after a recovery or a restore";
+        String cure = "set the stored checkpoint to offset " + first.offset();
+        if (first.origin().afterChangedHistory()
+                && (own == null || !own.origin().equals(first.origin()))) {
+            throw new IllegalStateException(doubt + ". To process them, " + cure);
+        }
+        LOG.warn("{}. The handler takes them for processed. If the checkpoint is older than they are, {}", doubt, cure);
     }
 }

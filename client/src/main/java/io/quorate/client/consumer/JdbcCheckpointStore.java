@@ -4,15 +4,26 @@ package io.quorate.client.consumer;
 import static java.util.Objects.requireNonNull;
 
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps checkpoints in a table of the SQL database that also holds the effects. Create the table with
  * {@link #CREATE_TABLE}. Each call takes a connection, so the data source should be a pool. Thread-safe.
+ *
+ * <p>A table without the columns of {@link #ADD_GENERATIONS} works too, but keeps no {@linkplain StoredCheckpoint
+ * generations}. The store looks for the columns once, at its first use.
  */
 public final class JdbcCheckpointStore implements CheckpointStore<Connection> {
     /** The table of all stores in a database. Its text columns must tell upper from lower case. */
@@ -23,18 +34,50 @@ public final class JdbcCheckpointStore implements CheckpointStore<Connection> {
                 partition_number INTEGER NOT NULL,
                 group_id BIGINT NOT NULL,
                 next_offset BIGINT NOT NULL,
+                last_generation BIGINT DEFAULT 0 NOT NULL,
+                generation_offset BIGINT DEFAULT 0 NOT NULL,
                 PRIMARY KEY (consumer, topic, partition_number))""";
 
+    /**
+     * The statements that let a table of an earlier release keep generations. A generation counts only while
+     * {@code generation_offset} equals {@code next_offset}, so older programs and operators may still move a checkpoint.
+     */
+    public static final List<String> ADD_GENERATIONS = List.of(
+            "ALTER TABLE quorate_checkpoints ADD last_generation BIGINT DEFAULT 0 NOT NULL",
+            "ALTER TABLE quorate_checkpoints ADD generation_offset BIGINT DEFAULT 0 NOT NULL");
+
+    private static final Logger LOG = LoggerFactory.getLogger(JdbcCheckpointStore.class);
     private static final int MAX_NAME_LENGTH = 200;
     private static final String ROW = " WHERE consumer = ? AND topic = ? AND partition_number = ?";
-    private static final String SELECT = "SELECT group_id, next_offset FROM quorate_checkpoints" + ROW;
-    private static final String INSERT = "INSERT INTO quorate_checkpoints"
-            + " (group_id, next_offset, consumer, topic, partition_number) VALUES (?, ?, ?, ?, ?)";
-    private static final String UPDATE = "UPDATE quorate_checkpoints SET group_id = ?, next_offset = ?" + ROW
-            + " AND group_id = ? AND next_offset = ?";
+    private static final String UNCHANGED = ROW + " AND group_id = ? AND next_offset = ?";
+    private static final String GENERATION =
+            "CASE WHEN generation_offset = next_offset THEN last_generation ELSE 0 END";
+
+    /** The statements for one layout of the table. */
+    private record Table(boolean hasGenerations, String select, String insert, String update) {}
+
+    private static final Table WITH_GENERATIONS = new Table(
+            true,
+            "SELECT group_id, next_offset, " + GENERATION + " FROM quorate_checkpoints" + ROW,
+            "INSERT INTO quorate_checkpoints (group_id, next_offset, last_generation, generation_offset, consumer,"
+                    + " topic, partition_number) VALUES (?, ?, ?, ?, ?, ?, ?)",
+            "UPDATE quorate_checkpoints SET group_id = ?, next_offset = ?, last_generation = ?, generation_offset = ?"
+                    + UNCHANGED + " AND ? IN (-1, " + GENERATION + ")");
+    private static final Table WITHOUT_GENERATIONS = new Table(
+            false,
+            "SELECT group_id, next_offset, 0 FROM quorate_checkpoints" + ROW,
+            "INSERT INTO quorate_checkpoints (group_id, next_offset, consumer, topic, partition_number)"
+                    + " VALUES (?, ?, ?, ?, ?)",
+            "UPDATE quorate_checkpoints SET group_id = ?, next_offset = ?" + UNCHANGED);
+
+    /** As an expected generation, it matches all. */
+    private static final long ANY_GENERATION = -1;
 
     private final DataSource database;
     private final String name;
+
+    /** Null until the first use. */
+    private volatile @Nullable Table table;
 
     /** @param name tells this application's checkpoints from others in the table; usually the name of its group */
     public JdbcCheckpointStore(DataSource database, String name) {
@@ -49,6 +92,12 @@ public final class JdbcCheckpointStore implements CheckpointStore<Connection> {
     /** @throws IllegalStateException if the database fails; the cause is its exception */
     @Override
     public Optional<Checkpoint> load(TopicPartition partition) {
+        return loadWithGeneration(partition).map(StoredCheckpoint::checkpoint);
+    }
+
+    /** @throws IllegalStateException if the database fails; the cause is its exception */
+    @Override
+    public Optional<StoredCheckpoint> loadWithGeneration(TopicPartition partition) {
         try (Connection connection = database.getConnection()) {
             return select(connection, partition);
         } catch (SQLException e) {
@@ -56,25 +105,72 @@ public final class JdbcCheckpointStore implements CheckpointStore<Connection> {
         }
     }
 
-    private Optional<Checkpoint> select(Connection connection, TopicPartition partition) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement(SELECT)) {
+    private Optional<StoredCheckpoint> select(Connection connection, TopicPartition partition) throws SQLException {
+        try (PreparedStatement select =
+                connection.prepareStatement(table(connection).select())) {
             setKey(select, 1, partition);
             try (ResultSet row = select.executeQuery()) {
                 return row.next()
-                        ? Optional.of(new Checkpoint(partition, row.getLong(1), row.getLong(2)))
+                        ? Optional.of(new StoredCheckpoint(
+                                new Checkpoint(partition, row.getLong(1), row.getLong(2)), row.getLong(3)))
                         : Optional.empty();
             }
         }
+    }
+
+    /** Asks the catalogue, because a statement that fails could have any cause, and may end the transaction. */
+    private Table table(Connection connection) throws SQLException {
+        Table known = table;
+        if (known != null) {
+            return known;
+        }
+        DatabaseMetaData catalogue = connection.getMetaData();
+        String stored = catalogue.storesUpperCaseIdentifiers() ? "QUORATE_CHECKPOINTS" : "quorate_checkpoints";
+        Set<String> columns = new HashSet<>();
+        try (ResultSet column = catalogue.getColumns(connection.getCatalog(), connection.getSchema(), stored, "%")) {
+            while (column.next()) {
+                columns.add(column.getString("COLUMN_NAME").toLowerCase(Locale.ROOT));
+            }
+        }
+        known = columns.containsAll(List.of("last_generation", "generation_offset"))
+                ? WITH_GENERATIONS
+                : WITHOUT_GENERATIONS;
+        if (!known.hasGenerations()) {
+            LOG.warn(
+                    "the connection's schema has no table quorate_checkpoints with columns for generations. A consumer"
+                            + " that starts at its checkpoints cannot be told of records that a recovery or a restore has"
+                            + " lost. To add the columns, run: {}",
+                    String.join("; ", ADD_GENERATIONS));
+        }
+        table = known;
+        return known;
     }
 
     @Override
     public boolean advance(
             Optional<Checkpoint> expected, Checkpoint next, Consumer.Handler<Connection, Exception> effect)
             throws Exception {
+        return advance(expected, ANY_GENERATION, new StoredCheckpoint(next, 0), effect);
+    }
+
+    @Override
+    public boolean advanceWithGeneration(
+            Optional<StoredCheckpoint> expected, StoredCheckpoint next, Consumer.Handler<Connection, Exception> effect)
+            throws Exception {
+        long generation = expected.map(StoredCheckpoint::lastGeneration).orElse(ANY_GENERATION);
+        return advance(expected.map(StoredCheckpoint::checkpoint), generation, next, effect);
+    }
+
+    private boolean advance(
+            Optional<Checkpoint> expected,
+            long expectedGeneration,
+            StoredCheckpoint next,
+            Consumer.Handler<Connection, Exception> effect)
+            throws Exception {
         try (Connection connection = database.getConnection();
                 AutoCloseable ignored = begin(connection)) {
             // The checkpoint comes first: the lock on its row keeps a rival out until this transaction ends.
-            if (!replace(connection, expected, next)) {
+            if (!replace(connection, expected, expectedGeneration, next)) {
                 return false;
             }
             effect.handle(connection);
@@ -93,20 +189,35 @@ public final class JdbcCheckpointStore implements CheckpointStore<Connection> {
         };
     }
 
-    private boolean replace(Connection connection, Optional<Checkpoint> expected, Checkpoint next) throws SQLException {
-        try (PreparedStatement write = connection.prepareStatement(expected.isPresent() ? UPDATE : INSERT)) {
+    private boolean replace(
+            Connection connection, Optional<Checkpoint> expected, long expectedGeneration, StoredCheckpoint stored)
+            throws SQLException {
+        Table layout = table(connection);
+        Checkpoint next = stored.checkpoint();
+        try (PreparedStatement write =
+                connection.prepareStatement(expected.isPresent() ? layout.update() : layout.insert())) {
             write.setLong(1, next.groupId());
             write.setLong(2, next.nextOffset());
-            setKey(write, 3, next.partition());
+            if (layout.hasGenerations()) {
+                write.setLong(3, stored.lastGeneration());
+                write.setLong(4, next.nextOffset());
+            }
+            int keyIndex = layout.hasGenerations() ? 5 : 3;
+            setKey(write, keyIndex, next.partition());
             if (expected.isPresent()) {
-                write.setLong(6, expected.get().groupId());
-                write.setLong(7, expected.get().nextOffset());
+                write.setLong(keyIndex + 3, expected.get().groupId());
+                write.setLong(keyIndex + 4, expected.get().nextOffset());
+                if (layout.hasGenerations()) {
+                    write.setLong(keyIndex + 5, expectedGeneration);
+                }
             }
             return write.executeUpdate() == 1;
         } catch (SQLException e) {
             // Databases report a lost race with different codes. The row itself tells whether there was one.
             connection.rollback();
-            if (select(connection, next.partition()).equals(expected)) {
+            if (select(connection, next.partition())
+                    .map(StoredCheckpoint::checkpoint)
+                    .equals(expected)) {
                 throw e;
             }
             return false;

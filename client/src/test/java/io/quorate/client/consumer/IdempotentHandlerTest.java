@@ -2,9 +2,12 @@
 package io.quorate.client.consumer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.ReceivedRecord;
+import io.quorate.client.consumer.ConsumedRecord.Origin;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -65,10 +68,87 @@ class IdempotentHandlerTest {
     }
 
     private static List<ConsumedRecord> records(long groupId, long from, long until) {
+        return records(groupId, from, until, 1, Origin.NONE);
+    }
+
+    private static List<ConsumedRecord> records(long groupId, long from, long until, long generation, Origin origin) {
         return LongStream.range(from, until)
-                .mapToObj(offset -> new ReceivedRecord(0, offset, 1, 0, Optional.empty(), new byte[0], List.of()))
-                .map(record -> new ConsumedRecord(ORDERS, groupId, 0, 0, record))
+                .mapToObj(offset ->
+                        new ReceivedRecord(0, offset, generation, 0, Optional.empty(), new byte[0], List.of()))
+                .map(record -> new ConsumedRecord(ORDERS, groupId, 0, 0, record, origin))
                 .toList();
+    }
+
+    private static List<ConsumedRecord> afterBreak(long from, long until) {
+        return records(1, from, until, 1_000_002, new Origin(0, false, true));
+    }
+
+    private void execute(String sql) throws SQLException {
+        try (Statement statement = observer.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    private IdempotentHandler<Connection> restarted() {
+        return new IdempotentHandler<>(new JdbcCheckpointStore(database, "o'brien"), IdempotentHandlerTest::book);
+    }
+
+    @Test
+    @DisplayName("applies once the new records that have the offsets of lost ones")
+    void changedHistory() throws Exception {
+        handler.handle(records(1, 0, 4));
+
+        restarted().handle(afterBreak(2, 3));
+        restarted().handle(afterBreak(2, 4));
+
+        assertEquals(List.of(0L, 1L, 2L, 2L, 3L, 3L), booked());
+    }
+
+    @Test
+    @DisplayName(
+            "with a table without generations, applies such records only if it remembers its checkpoint, or throws")
+    void changedHistoryWithOldTable() throws Exception {
+        execute("ALTER TABLE quorate_checkpoints DROP COLUMN last_generation, generation_offset");
+        handler.handle(records(1, 0, 4));
+
+        String told = assertThrows(
+                        IllegalStateException.class, () -> restarted().handle(afterBreak(2, 3)))
+                .getMessage();
+        handler.handle(afterBreak(2, 3));
+
+        assertTrue(told.endsWith("set the stored checkpoint to offset 2"), told);
+        assertEquals(List.of(0L, 1L, 2L, 2L, 3L), booked());
+        for (String statement : JdbcCheckpointStore.ADD_GENERATIONS) {
+            execute(statement);
+        }
+        restarted().handle(afterBreak(3, 4));
+        assertEquals(
+                1_000_002,
+                new JdbcCheckpointStore(database, "o'brien")
+                        .loadWithGeneration(ORDERS)
+                        .orElseThrow()
+                        .lastGeneration());
+    }
+
+    @Test
+    @DisplayName("doubles nothing if an older program has moved the checkpoint without its generation")
+    void staleGeneration() throws Exception {
+        handler.handle(records(1, 0, 1));
+        execute("UPDATE quorate_checkpoints SET next_offset = 3");
+
+        handler.handle(records(1, 1, 4, 2, Origin.NONE));
+
+        assertEquals(List.of(0L, 3L), booked());
+    }
+
+    @Test
+    @DisplayName("has a store that refuses a rival who expects the same offset in the lost history")
+    void sameOffsetOtherGeneration() throws Exception {
+        handler.handle(records(1, 0, 2));
+        Optional<StoredCheckpoint> old = store.loadWithGeneration(ORDERS);
+        handler.handle(afterBreak(1, 2));
+
+        assertFalse(store.advanceWithGeneration(old, records(1, 2, 3).get(0).checkpointWithGeneration(), unused -> {}));
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.quorate.node.api.Budget;
 import io.quorate.node.protocol.port.Protocol;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 
 /** Lists the APIs with which clients read records. */
 public final class FetchApis {
@@ -29,5 +30,6 @@ public final class FetchApis {
                 .state(Fetcher.class, connection -> new Fetcher(context, connection))
                 .serve(request));
         apis.add(ListOffsetsRequestData.class, 1, 11, new ListOffsets(context)::serve);
+        apis.add(OffsetForLeaderEpochRequestData.class, 2, 4, OffsetForLeaderEpoch::serve);
     }
 }

@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The read does not confirm that this node still leads. Two errors would be harmful from a deposed leader, so the
  * read is opened once more behind the read barrier before them: OFFSET_OUT_OF_RANGE and UNKNOWN_LEADER_EPOCH.
  *
+ * <p>An older leader epoch is served, unless the client may have seen records that were lost at a break since. It then
+ * gets FENCED_LEADER_EPOCH, and checks its position with {@link OffsetForLeaderEpoch}.
+ *
  * <p>A follower serves only clients of its own zone, and only while it can prove that it is not far behind. It never
  * sends these two errors, but leaves the decision to the leader.
  */
@@ -334,8 +337,11 @@ final class FetchedPartition {
             Freshness freshness = consistency == ReadConsistency.BOUNDED
                     ? Freshness.bounded(SessionToken.EMPTY, FOLLOWER_BOUND_MILLIS)
                     : Freshness.of(consistency);
-            ReadSpec follow =
-                    new ReadSpec(new ReadSpec.From.Offset(position), OptionalLong.empty(), 0, true, freshness);
+            // The last attempt leaves an epoch that is too new to checkEpoch. The highest one stands for many
+            // generations.
+            boolean namesEpoch = !consistency.isLinearizable() && leaderEpoch > 0 && leaderEpoch < Integer.MAX_VALUE;
+            ReadSpec.From from = new ReadSpec.From.Offset(position, namesEpoch ? leaderEpoch : 0);
+            ReadSpec follow = new ReadSpec(from, OptionalLong.empty(), 0, true, freshness);
             opened = fetcher.openRead(partition, follow, memory, this);
             if (read != this) {
                 cancel();
@@ -484,7 +490,8 @@ final class FetchedPartition {
         private void retryOrFail(Refusal refusal) {
             boolean isOutOfRange = refusal.reason() == Reason.BEYOND_TAIL || refusal.reason() == Reason.TRIMMED;
             long sinceNanos = begun ? fetcher.context.nanoTime() : heldSinceNanos.orElse(fetcher.context.nanoTime());
-            if (isOutOfRange && (begun || !consistency.isLinearizable())) {
+            boolean isForLeader = refusal.reason() == Reason.HISTORY_CHANGED && !consistency.needsLeader();
+            if (isForLeader || (isOutOfRange && (begun || !consistency.isLinearizable()))) {
                 replaceBy(new Read(ReadConsistency.LEADER, OptionalLong.empty()));
                 return;
             }

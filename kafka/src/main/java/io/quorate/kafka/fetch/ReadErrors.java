@@ -10,6 +10,9 @@ final class ReadErrors {
     private ReadErrors() {}
 
     static Errors of(Refusal refusal) {
+        if (refusal.reason() == Refusal.Reason.HISTORY_CHANGED) {
+            return Errors.FENCED_LEADER_EPOCH;
+        }
         Errors usual = ErrorCodes.ofTopic(refusal);
         return switch (usual) {
             case UNKNOWN_TOPIC_OR_PARTITION, OFFSET_OUT_OF_RANGE, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_SERVER_ERROR ->

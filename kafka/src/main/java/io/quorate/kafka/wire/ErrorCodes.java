@@ -13,7 +13,7 @@ public final class ErrorCodes {
         return switch (refusal.reason()) {
             case NOT_LEADER, NO_LEADER, LEADERSHIP_LOST, NO_QUORUM, SHUTTING_DOWN, REPLICA_FAILED, CORRUPT_REPLICA ->
                 Errors.NOT_LEADER_OR_FOLLOWER;
-            case FENCED -> Errors.FENCED_LEADER_EPOCH;
+            case FENCED, HISTORY_CHANGED -> Errors.FENCED_LEADER_EPOCH;
             case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
             case OUT_OF_SEQUENCE -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
             case UNKNOWN_PRODUCER -> Errors.UNKNOWN_PRODUCER_ID;
@@ -23,7 +23,7 @@ public final class ErrorCodes {
             case RECORD_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
             case CORRUPT_BATCH -> Errors.CORRUPT_MESSAGE;
             case OVERLOADED, QUOTA_EXCEEDED -> Errors.REQUEST_TIMED_OUT;
-            case TRIMMED, BEYOND_TAIL, HISTORY_CHANGED -> Errors.OFFSET_OUT_OF_RANGE;
+            case TRIMMED, BEYOND_TAIL -> Errors.OFFSET_OUT_OF_RANGE;
             case NOT_ENOUGH_NODES -> Errors.INVALID_REPLICATION_FACTOR;
             case DISK_FULL -> Errors.NOT_ENOUGH_REPLICAS;
             case UNKNOWN_NODE -> Errors.INVALID_REPLICA_ASSIGNMENT;

@@ -91,8 +91,14 @@ public final class GroupMembers {
      *
      * @param generation the generation in which the member got the partition
      * @param committed the offset at which a new owner starts; empty if the group has committed none
+     * @param lastGeneration see {@link GroupOffsets.Offset#lastGeneration}
      */
-    public record Assigned(TopicPartition partition, long generation, OptionalLong committed, String text) {}
+    public record Assigned(
+            TopicPartition partition, long generation, OptionalLong committed, String text, long lastGeneration) {
+        public Assigned(TopicPartition partition, long generation, OptionalLong committed, String text) {
+            this(partition, generation, committed, text, 0);
+        }
+    }
 
     /** The member's side of a stream. */
     public interface Sink {

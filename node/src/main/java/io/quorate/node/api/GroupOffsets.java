@@ -80,8 +80,15 @@ public record GroupOffsets(long generation, List<Position> partitions) {
         }
     }
 
-    /** @param generation the one in which the member got the partition; without a member, the group's or 0 */
-    public record Offset(TopicPartition partition, long offset, long generation, String text) {}
+    /**
+     * @param generation the one in which the member got the partition; without a member, the group's or 0
+     * @param lastGeneration the partition's, of the record before the offset; 0 if unknown
+     */
+    public record Offset(TopicPartition partition, long offset, long generation, String text, long lastGeneration) {
+        public Offset(TopicPartition partition, long offset, long generation, String text) {
+            this(partition, offset, generation, text, 0);
+        }
+    }
 
     /**
      * A request to move a group's offsets in topics that no member reads.

@@ -59,6 +59,9 @@ public enum Feature {
      */
     KAFKA_GROUPS(2),
 
+    /** Event ids and the commits of consumer groups have the generation of their last record. */
+    LAST_GENERATIONS(2),
+
     /** The registry stores further topic settings by name. A setting of a later release names a later feature. */
     TOPIC_SETTINGS(2),
 

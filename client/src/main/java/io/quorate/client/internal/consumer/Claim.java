@@ -32,6 +32,7 @@ public final class Claim {
     private final boolean inherited;
     private final BooleanSupplier leased;
     private final Freshness freshness = new Freshness();
+    private final SeenGenerations generations = new SeenGenerations();
     private volatile State state = State.OWNED;
     private volatile boolean deleted;
     private Optional<QuorateException> trouble = Optional.empty();
@@ -39,6 +40,8 @@ public final class Claim {
     private long processed = NONE;
     private long pinned = NONE;
     private long committed;
+    /** The generation that the last commit has named; 0 if none. */
+    private long committedGeneration;
     /** Whether a commit was sent after the last one that was answered. */
     private boolean inDoubt;
 
@@ -69,6 +72,10 @@ public final class Claim {
 
     public long token() {
         return token;
+    }
+
+    public SeenGenerations generations() {
+        return generations;
     }
 
     /** Whether the group had an offset for the partition when this claim began. */
@@ -118,8 +125,9 @@ public final class Claim {
         return committed == NONE ? pinned : committed;
     }
 
-    public synchronized void onCommitted(long offset) {
+    public synchronized void onCommitted(long offset, long lastGeneration) {
         committed = offset;
+        committedGeneration = lastGeneration;
         inDoubt = false;
     }
 
@@ -128,7 +136,14 @@ public final class Claim {
     }
 
     public synchronized boolean isSurelyCommitted(long offset) {
-        return !inDoubt && committed == offset;
+        // After a break, the same offset may follow another record.
+        long generation = generations.before(offset);
+        return !inDoubt && committed == offset && (generation == 0 || generation == committedGeneration);
+    }
+
+    /** The generation of the record before this offset, if the last commit was of this offset; otherwise 0. */
+    synchronized long committedGeneration(long offset) {
+        return committed == offset ? committedGeneration : 0;
     }
 
     /** The offset to send for a commit of this one: an old commit that is repeated must not undo a newer one. */

@@ -32,6 +32,9 @@ final class Cursor {
     private Position start = Position.earliest();
 
     private Origin origin = Origin.NONE;
+    /** Whether the application was told that the partition's history has changed. */
+    private boolean historyChanged;
+
     private boolean paused;
     private boolean closed;
     /** Whether the last {@link #take} has kept the turn, which began at {@code turnSinceNanos}. */
@@ -59,12 +62,10 @@ final class Cursor {
     }
 
     /** Begins where earlier work has ended. */
-    void beginAt(Origin end) {
-        Position position = Position.offset(end.offset());
+    void beginAt(Origin end, long lastGeneration) {
+        moveTo(Position.offset(end.offset()), lastGeneration);
         if (end.fromCheckpoint()) {
-            seek(position);
-        } else {
-            moveTo(position);
+            parts.onLoop(claim::dropFloor);
         }
         origin = end;
     }
@@ -79,16 +80,23 @@ final class Cursor {
     /** As {@link #moveTo}, and allows commits below the earlier ones. */
     void seek(Position position) {
         moveTo(position);
+        origin = new Origin(0, false, historyChanged);
         // On the loop, so that it comes after the commits that were called for before.
         parts.onLoop(claim::dropFloor);
     }
 
     void moveTo(Position position) {
+        moveTo(position, 0);
+    }
+
+    private void moveTo(Position position, long lastGeneration) {
         stopFetching();
         gap = Optional.empty();
         start = position;
         origin = Origin.NONE;
-        claim.moveTo(position instanceof Position.Offset named ? named.offset() : Claim.NONE);
+        long offset = position instanceof Position.Offset named ? named.offset() : Claim.NONE;
+        claim.generations().restart(offset, lastGeneration);
+        claim.moveTo(offset);
         refetch(0);
     }
 
@@ -173,16 +181,30 @@ final class Cursor {
     }
 
     private void decode(PartitionFeed feed, boolean idle) {
-        decoded.addAll(feed.read(
+        List<ConsumedRecord> records = feed.read(
                 parts.config().maxPollRecords(),
                 (record, appendTimeMillis) -> new ConsumedRecord(
-                        claim.partition(), claim.groupId(), claim.token(), appendTimeMillis, record, origin)));
+                        claim.partition(), claim.groupId(), claim.token(), appendTimeMillis, record, origin));
+        noteGenerations(records);
+        decoded.addAll(records);
         Obstacle obstacle = idle && decoded.isEmpty() ? feed.obstacle().orElse(null) : null;
         if (obstacle instanceof Obstacle.Missing missing) {
             gap = Optional.of(missing.gap());
             feed.pass();
         } else if (obstacle instanceof Obstacle.Failed failed) {
             onFailure(feed, failed.error());
+        }
+    }
+
+    private void noteGenerations(List<ConsumedRecord> records) {
+        int first = 0;
+        for (int end = 1; end <= records.size(); end++) {
+            long generation = records.get(first).received().generation();
+            if (end == records.size() || records.get(end).received().generation() != generation) {
+                claim.generations()
+                        .note(records.get(first).offset(), records.get(end - 1).offset() + 1, generation);
+                first = end;
+            }
         }
     }
 
@@ -193,6 +215,7 @@ final class Cursor {
             stopFetching();
             return;
         }
+        historyChanged |= error.kind() == Kind.HISTORY_CHANGED;
         fetch.orElseThrow().noteTrouble(error);
         if (error.isRetriable()) {
             feed.pass();

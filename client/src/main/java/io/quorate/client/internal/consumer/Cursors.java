@@ -11,6 +11,7 @@ import io.quorate.client.consumer.ConsumedRecord.Origin;
 import io.quorate.client.consumer.Consumer;
 import io.quorate.client.consumer.Gap;
 import io.quorate.client.consumer.PartitionListener;
+import io.quorate.client.consumer.StoredCheckpoint;
 import io.quorate.client.consumer.TopicPartition;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -130,20 +131,21 @@ final class Cursors {
     private void begin(Cursor cursor) {
         Claim claim = cursor.claim();
         Optional<CheckpointSource> source = parts.config().checkpoints();
-        Optional<Checkpoint> stored = source.flatMap(checkpoints -> checkpoints.load(claim.partition()));
+        Optional<StoredCheckpoint> stored =
+                source.flatMap(checkpoints -> checkpoints.loadWithGeneration(claim.partition()));
         Checkpoint earlier = known.get(claim.partition());
         // An empty store asks for all records again, unless the group's commit is the only trace of where to start.
         boolean replays = source.isPresent() && !parts.hasMovingStart();
         long start = claim.startOffset();
         if (stored.isPresent()) {
-            resume(cursor, stored.get());
+            resume(cursor, stored.get().checkpoint(), stored.get().lastGeneration());
         } else if (replays) {
             cursor.seek(parts.config().start());
         } else if (earlier != null && earlier.groupId() < claim.groupId() && start <= 0) {
             // A commit of offset 0 may be a pinned start, so it does not prove that any member has reported the gap.
-            resume(cursor, earlier);
+            resume(cursor, earlier, 0);
         } else if (claim.isInherited()) {
-            cursor.beginAt(new Origin(start, false));
+            cursor.beginAt(new Origin(start, false), claim.committedGeneration(start));
         } else if (start != Claim.NONE) {
             cursor.moveTo(Position.offset(start));
         } else {
@@ -152,10 +154,12 @@ final class Cursors {
         }
     }
 
-    private static void resume(Cursor cursor, Checkpoint checkpoint) {
+    private static void resume(Cursor cursor, Checkpoint checkpoint, long lastGeneration) {
         Claim claim = cursor.claim();
         if (checkpoint.groupId() == 0 || checkpoint.groupId() == claim.groupId()) {
-            cursor.beginAt(new Origin(checkpoint.nextOffset(), true));
+            long offset = checkpoint.nextOffset();
+            cursor.beginAt(
+                    new Origin(offset, true), lastGeneration == 0 ? claim.committedGeneration(offset) : lastGeneration);
         } else if (checkpoint.groupId() < claim.groupId()) {
             cursor.beginAt(new Gap.Recreated(claim.partition(), checkpoint.nextOffset()));
         } else {

@@ -69,8 +69,15 @@ final class Fetch implements PartitionFeed.Listener {
             startIn(RETRY_NANOS);
             return;
         }
+        if (!(from instanceof Position.Offset)) {
+            claim.generations().restart(found.offset(), found.lastGeneration());
+        }
         onFound.accept(found.offset());
-        ReadStart start = new ReadStart(found.offset(), found.proven(), claim.groupId());
+        ReadStart start = new ReadStart(
+                found.offset(),
+                found.proven(),
+                claim.groupId(),
+                claim.generations().before(found.offset()));
         PartitionFeed opened =
                 new PartitionFeed(parts.scope(), claim.partition(), parts.following(), start, parts.demand(), this);
         feed = Optional.of(opened);

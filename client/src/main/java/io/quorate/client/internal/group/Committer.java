@@ -71,12 +71,16 @@ final class Committer {
         }
         String group = member.getGroup();
         offsets.keySet().forEach(Claim::onCommitSent);
+        Map<Claim, Long> generations = new HashMap<>();
+        offsets.forEach(
+                (claim, offset) -> generations.put(claim, claim.generations().before(offset)));
+        CommitRequest request = request(offsets, generations);
         coordinators
-                .changeAsMember(
-                        group, "commit of group '" + group + "'", GroupServiceGrpc.getCommitMethod(), request(offsets))
+                .changeAsMember(group, "commit of group '" + group + "'", GroupServiceGrpc.getCommitMethod(), request)
                 .whenComplete((response, error) -> parts.onLoop(() -> {
                     if (error == null) {
-                        offsets.forEach(Claim::onCommitted);
+                        offsets.forEach(
+                                (claim, offset) -> claim.onCommitted(offset, generations.getOrDefault(claim, 0L)));
                         offsets.clear();
                     } else {
                         // The coordinator takes all or nothing. One partition must not cost the others their commit.
@@ -87,7 +91,7 @@ final class Committer {
                 }));
     }
 
-    private CommitRequest request(Map<Claim, Long> offsets) {
+    private CommitRequest request(Map<Claim, Long> offsets, Map<Claim, Long> generations) {
         CommitRequest.Builder request = CommitRequest.newBuilder()
                 .setGroup(member.getGroup())
                 .setMemberId(member.getMemberId())
@@ -97,6 +101,7 @@ final class Committer {
                 .setPartition(claim.partition().partition())
                 .setGroupId(claim.groupId())
                 .setGeneration(claim.token())
+                .setLastGeneration(generations.getOrDefault(claim, 0L))
                 .setOffset(offset)));
         return request.build();
     }

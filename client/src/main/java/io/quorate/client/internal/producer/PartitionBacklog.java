@@ -202,7 +202,9 @@ final class PartitionBacklog {
         batches.removeDue();
         refusals.onAcknowledged();
         // Older releases do not send the result's next offset.
-        scope.cluster().session().saw(session.leader().groupId(), 0, result.getBaseOffset() + due.recordCount());
+        scope.cluster()
+                .session()
+                .saw(session.leader().groupId(), 0, result.getBaseOffset() + due.recordCount(), result.getGeneration());
         scope.reports().acknowledge(due, partition, result.getBaseOffset(), result.getGeneration());
         return Optional.empty();
     }

@@ -280,7 +280,8 @@ final class PartitionSender implements AppendSession.Listener, PartitionRoute.Ow
                     .saw(
                             from.leader().groupId(),
                             0,
-                            failure.number("next_offset").orElse(0));
+                            failure.number("next_offset").orElse(0),
+                            0);
         } else {
             route().failed(from.leader(), failure);
         }

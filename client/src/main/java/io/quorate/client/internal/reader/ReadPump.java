@@ -18,7 +18,9 @@ import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
 import io.quorate.wire.BatchHeader;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
@@ -57,6 +59,9 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
     private Optional<ReadStream> stream = Optional.empty();
     private Optional<Future<?>> troubleTimer = Optional.empty();
     private long nextOffset;
+    /** Of the record before {@code nextOffset}; 0 if unknown. With it, the next node tells if history has changed. */
+    private long lastGeneration;
+
     private final boolean limited;
     /** With a limit: the number of records that are still to come. */
     private long remainingRecords;
@@ -94,6 +99,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         this.limited = config.limit() > 0;
         this.remainingRecords = config.limit();
         this.nextOffset = start.offset();
+        this.lastGeneration = start.lastGeneration();
         this.offsetProven = start.proven();
         this.queue = queue;
         this.listener = listener;
@@ -162,6 +168,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
                 .setPartition(partition)
                 .setGroupId(target.groupId())
                 .setOffset(nextOffset)
+                .setLastGeneration(lastGeneration)
                 .setMaxRecords(remainingRecords)
                 .setFollow(follow)
                 .setMaxBatchVersion(BatchHeader.VERSION_2);
@@ -219,7 +226,12 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         route.bind(from.target().groupId());
         offsetProven = true;
         highWatermark = Math.max(highWatermark, response.getHighWatermark());
-        cluster.session().saw(from.target().groupId(), response.getLowWatermark(), response.getHighWatermark());
+        cluster.session()
+                .saw(
+                        from.target().groupId(),
+                        response.getLowWatermark(),
+                        response.getHighWatermark(),
+                        response.getLastGeneration());
         stalenessMillis = response.hasStalenessMs() ? response.getStalenessMs() : stalenessOfLevel();
         onSignOfLife();
         List<ReadBatch> batches = response.getBatchesList();
@@ -236,6 +248,11 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         }
         long records = end - nextOffset;
         nextOffset = end;
+        if (!batches.isEmpty()) {
+            lastGeneration = batches.get(batches.size() - 1).getGeneration();
+        } else if (lastGeneration == 0 && nextOffset == response.getHighWatermark()) {
+            lastGeneration = response.getLastGeneration();
+        }
         remainingRecords = Math.max(0, remainingRecords - records);
         prefetch.received(bytes, response.getHighWatermark() > nextOffset);
         watchNode();
@@ -287,6 +304,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
                     .saw(
                             from.target().groupId(),
                             failure.number("low_watermark").orElse(0),
+                            0,
                             0);
         }
         route.failed(from.target(), failure);
@@ -300,8 +318,19 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
             }
             route.start();
         } else {
-            end(new Item.Trouble(failure.toException(what(), Outcome.NOT_APPLIED)));
+            end(new Item.Trouble(withPartition(failure.toException(what(), Outcome.NOT_APPLIED))));
         }
+    }
+
+    /** A reader of many partitions must know in which one to go back. */
+    private QuorateException withPartition(QuorateException error) {
+        if (error.kind() != QuorateException.Kind.HISTORY_CHANGED) {
+            return error;
+        }
+        Map<String, String> metadata = new HashMap<>(error.metadata());
+        metadata.put("topic", topic);
+        metadata.put("partition", Integer.toString(partition));
+        return new QuorateException(error.reason(), error.getMessage(), false, error.outcome(), null, metadata, null);
     }
 
     private void askOlderRelease(Cluster.Target target) {

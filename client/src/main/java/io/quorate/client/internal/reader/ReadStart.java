@@ -14,8 +14,17 @@ import java.util.concurrent.CompletableFuture;
  * @param offset  of the first record
  * @param proven  whether the cluster itself has named the offset; then a node that does not know it yet will soon
  * @param groupId of the partition that has named the offset; 0: none has
+ * @param lastGeneration of the record before the offset; 0: unknown
  */
-public record ReadStart(long offset, boolean proven, long groupId) {
+public record ReadStart(long offset, boolean proven, long groupId, long lastGeneration) {
+    public ReadStart(long offset, boolean proven, long groupId) {
+        this(offset, proven, groupId, 0);
+    }
+
+    public ReadStart after(long generation) {
+        return new ReadStart(offset, proven, groupId, generation);
+    }
+
     /** An offset that the caller has chosen. It holds for any topic of the given name. */
     static ReadStart named(long offset) {
         return new ReadStart(offset, false, 0);
@@ -36,7 +45,9 @@ public record ReadStart(long offset, boolean proven, long groupId) {
             long offset = position instanceof Position.Earliest
                     ? tail.response().getLowWatermark()
                     : tail.response().getHighWatermark();
-            return new ReadStart(offset, true, tail.groupId());
+            boolean isAtEnd = offset == tail.response().getHighWatermark();
+            return new ReadStart(
+                    offset, true, tail.groupId(), isAtEnd ? tail.response().getLastGeneration() : 0);
         });
     }
 }

@@ -41,8 +41,9 @@ public final class ClientSession implements Session {
      * Notes the watermarks in an answer. Call it before the application can see the answer.
      *
      * @param groupId 0 if unknown. The session then cannot tell which partition it has seen, so it leaves out all
+     * @param lastGeneration see {@link Seen#lastGeneration}
      */
-    public synchronized void saw(long groupId, long lowWatermark, long highWatermark) {
+    public synchronized void saw(long groupId, long lowWatermark, long highWatermark, long lastGeneration) {
         if (cluster != describedCluster && describedCluster != 0) {
             // These nodes refuse the session, and their offsets would spoil it for its own cluster.
             return;
@@ -50,7 +51,7 @@ public final class ClientSession implements Session {
         if (groupId == 0) {
             leaveOutBelow(Long.MAX_VALUE);
         } else {
-            note(groupId, new Seen(lowWatermark, highWatermark));
+            note(groupId, new Seen(lowWatermark, highWatermark, lastGeneration));
         }
     }
 

@@ -31,7 +31,11 @@ public final class PartitionOffsets {
             return request.build();
         };
         return PartitionRequest.ask(cluster, topic, partition, source, LogServiceGrpc.getGetTailMethod(), maker)
-                .thenApply(noted(cluster, GetTailResponse::getLowWatermark, GetTailResponse::getHighWatermark));
+                .thenApply(noted(
+                        cluster,
+                        GetTailResponse::getLowWatermark,
+                        GetTailResponse::getHighWatermark,
+                        GetTailResponse::getLastGeneration));
     }
 
     /** The first kept record that was appended at this time or later. */
@@ -47,7 +51,11 @@ public final class PartitionOffsets {
             return request.build();
         };
         return PartitionRequest.ask(cluster, topic, partition, source, LogServiceGrpc.getFindOffsetMethod(), maker)
-                .thenApply(noted(cluster, FindOffsetResponse::getLowWatermark, FindOffsetResponse::getHighWatermark));
+                .thenApply(noted(
+                        cluster,
+                        FindOffsetResponse::getLowWatermark,
+                        FindOffsetResponse::getHighWatermark,
+                        FindOffsetResponse::getLastGeneration));
     }
 
     /** Deletes the records below the offset. */
@@ -59,16 +67,24 @@ public final class PartitionOffsets {
                 .setBeforeOffset(offset)
                 .build();
         return PartitionRequest.change(cluster, topic, partition, LogServiceGrpc.getTrimMethod(), maker)
-                .thenApply(noted(cluster, TrimResponse::getLowWatermark, TrimResponse::getHighWatermark))
+                .thenApply(noted(
+                        cluster,
+                        TrimResponse::getLowWatermark,
+                        TrimResponse::getHighWatermark,
+                        TrimResponse::getGeneration))
                 .thenApply(PartitionRequest.Answered::response);
     }
 
     /** Tells the session the watermarks of an answer. */
     private static <R> UnaryOperator<PartitionRequest.Answered<R>> noted(
-            Cluster cluster, ToLongFunction<R> low, ToLongFunction<R> high) {
+            Cluster cluster, ToLongFunction<R> low, ToLongFunction<R> high, ToLongFunction<R> generation) {
         return answer -> {
             cluster.session()
-                    .saw(answer.groupId(), low.applyAsLong(answer.response()), high.applyAsLong(answer.response()));
+                    .saw(
+                            answer.groupId(),
+                            low.applyAsLong(answer.response()),
+                            high.applyAsLong(answer.response()),
+                            generation.applyAsLong(answer.response()));
             return answer;
         };
     }

@@ -174,7 +174,12 @@ final class LiveGroup {
         StoredOffset stored = group.offsets().get(partition.groupId());
         return stored == null
                 ? new Assigned(partition, owner.grantedIn(), OptionalLong.empty(), "")
-                : new Assigned(partition, owner.grantedIn(), OptionalLong.of(stored.offset()), stored.text());
+                : new Assigned(
+                        partition,
+                        owner.grantedIn(),
+                        OptionalLong.of(stored.offset()),
+                        stored.text(),
+                        stored.lastGeneration());
     }
 
     /** @param why returns the refusal that ends the stream of a member */

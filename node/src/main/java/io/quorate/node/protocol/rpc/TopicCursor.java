@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.OptionalLong;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A position in each partition of a topic, as text that any node takes. The text is base64url of:
@@ -22,6 +23,9 @@ import java.util.zip.CRC32C;
  *  varint   groupId      of partition 0; it tells the topic from others with the same name
  *  varint   partitions
  *  varint   offset + 1   for each partition; 0: no position
+ *  varint   count        of the different generations
+ *  varint   generation   for each of these, rising, as the distance from the one before
+ *  varint   number       for each partition, of the generation of the record before its offset, from 0
  *  fixed32  CRC-32C      of all before; a wrong character must not skip records
  * </pre>
  */
@@ -35,9 +39,16 @@ public final class TopicCursor {
     private final long groupId;
     private long[] offsets;
 
-    private TopicCursor(long groupId, long[] offsets) {
+    /** 0 if unknown. The text lists each once: they are few, but may be large, and a cursor must fit into a header. */
+    private long[] generations;
+
+    /** The different generations, sorted; null after a change. Each event needs the text, and few change them. */
+    private long @Nullable [] different;
+
+    private TopicCursor(long groupId, long[] offsets, long[] generations) {
         this.groupId = groupId;
         this.offsets = offsets;
+        this.generations = generations;
     }
 
     /**
@@ -51,7 +62,7 @@ public final class TopicCursor {
         if (text.isEmpty()) {
             long[] none = new long[partitions];
             Arrays.fill(none, NONE);
-            return new TopicCursor(groupId, none);
+            return new TopicCursor(groupId, none, new long[partitions]);
         }
         TopicCursor cursor = decode(text);
         if (cursor.groupId != groupId) {
@@ -88,8 +99,9 @@ public final class TopicCursor {
                     for (int partition = 0; partition < partitions; partition++) {
                         offsets[partition] = in.readUInt64() - 1;
                     }
+                    long[] generations = readGenerations(in, partitions);
                     if (in.isAtEnd() && Arrays.stream(offsets).allMatch(offset -> offset >= NONE)) {
-                        return new TopicCursor(groupId, offsets);
+                        return new TopicCursor(groupId, offsets, generations);
                     }
                 }
             }
@@ -97,6 +109,29 @@ public final class TopicCursor {
         } catch (IllegalArgumentException | IOException malformed) {
             throw damaged();
         }
+    }
+
+    private static long[] readGenerations(CodedInputStream in, int partitions)
+            throws IOException, InvalidRequestException {
+        long[] different = new long[below(partitions + 1, in.readUInt32())];
+        for (int number = 0; number < different.length; number++) {
+            different[number] = (number == 0 ? 0 : different[number - 1]) + in.readUInt64();
+            if (different[number] < 0) {
+                throw damaged();
+            }
+        }
+        long[] generations = new long[partitions];
+        for (int partition = 0; partition < partitions; partition++) {
+            generations[partition] = different[below(different.length, in.readUInt32())];
+        }
+        return generations;
+    }
+
+    private static int below(int limit, int number) throws InvalidRequestException {
+        if (number < 0 || number >= limit) {
+            throw damaged();
+        }
+        return number;
     }
 
     private static InvalidRequestException damaged() {
@@ -117,22 +152,41 @@ public final class TopicCursor {
     /** Adds new partitions at position 0, because all their records are newer than this cursor. */
     public void growTo(int partitions) {
         offsets = Arrays.copyOf(offsets, Math.max(offsets.length, partitions));
+        generations = Arrays.copyOf(generations, offsets.length);
+        different = null;
     }
 
     public OptionalLong position(int partition) {
         return offsets[partition] == NONE ? OptionalLong.empty() : OptionalLong.of(offsets[partition]);
     }
 
+    /** The generation of the record before the position; 0 if unknown. */
+    public long lastGeneration(int partition) {
+        return generations[partition];
+    }
+
+    /** Sets a position. It keeps its generation only if it does not move. */
     public void set(int partition, long offset) {
+        set(partition, offset, offset == offsets[partition] ? generations[partition] : 0);
+    }
+
+    public void set(int partition, long offset, long lastGeneration) {
         offsets[partition] = offset;
+        if (generations[partition] != lastGeneration) {
+            generations[partition] = lastGeneration;
+            different = null;
+        }
     }
 
     public TopicCursor copy() {
-        return new TopicCursor(groupId, offsets.clone());
+        return new TopicCursor(groupId, offsets.clone(), generations.clone());
     }
 
     public String toText() {
-        byte[] bytes = new byte[(offsets.length + 4) * MAX_VARINT_BYTES];
+        if (different == null) {
+            different = Arrays.stream(generations).sorted().distinct().toArray();
+        }
+        byte[] bytes = new byte[(offsets.length + different.length + 5) * MAX_VARINT_BYTES + 2 * offsets.length];
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
             out.writeUInt32NoTag(VERSION);
@@ -140,6 +194,13 @@ public final class TopicCursor {
             out.writeUInt32NoTag(offsets.length);
             for (long offset : offsets) {
                 out.writeUInt64NoTag(offset + 1);
+            }
+            out.writeUInt32NoTag(different.length);
+            for (int number = 0; number < different.length; number++) {
+                out.writeUInt64NoTag(different[number] - (number == 0 ? 0 : different[number - 1]));
+            }
+            for (long generation : generations) {
+                out.writeUInt32NoTag(Arrays.binarySearch(different, generation));
             }
         } catch (IOException impossible) {
             throw new UncheckedIOException("the array has room for the longest numbers", impossible);

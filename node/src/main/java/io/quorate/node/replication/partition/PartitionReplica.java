@@ -16,6 +16,7 @@ import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
@@ -157,7 +158,8 @@ public final class PartitionReplica implements ReplicaListener {
                 replica.core().term(),
                 replica.core().leader().map(MemberId::node).map(NodeId::value).orElse(0),
                 name.groupId(),
-                machine.lastGeneration(),
+                // Clients put it into event ids, which a node of an older release would refuse.
+                replica.context().features().isOn(Feature.LAST_GENERATIONS) ? machine.lastGeneration() : 0,
                 reads.breakGeneration(),
                 OptionalLong.empty());
     }

@@ -219,9 +219,14 @@ final class GroupRequests implements GroupApi {
     }
 
     private Result<Command.NewOffset> resolve(GroupOffsets.Offset offset) {
+        long last = offset.lastGeneration();
+        boolean isStorable = last > 0
+                && last <= Integer.MAX_VALUE
+                && coordinators.require(Feature.LAST_GENERATIONS, "generations in commits") instanceof Result.Ok<?>;
+        int epoch = isStorable ? (int) last : OffsetApi.NO_EPOCH;
         return catalog.resolve(offset.partition())
                 .map(partition -> new Command.NewOffset(
-                        partition.groupId(), offset.offset(), offset.generation(), offset.text()));
+                        partition.groupId(), offset.offset(), offset.generation(), offset.text(), epoch));
     }
 
     /** The state machine knows a partition only by its group id. */

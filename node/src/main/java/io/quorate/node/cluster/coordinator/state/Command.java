@@ -162,8 +162,15 @@ public sealed interface Command {
         }
     }
 
-    /** @param generation presumed: that of the ownership in a managed group, otherwise that of the group */
-    record NewOffset(long partition, long offset, long generation, String text) {}
+    /**
+     * @param generation presumed: that of the ownership in a managed group, otherwise that of the group
+     * @param leaderEpoch see {@link OffsetApi.Offset#leaderEpoch}; only a commit stores it
+     */
+    record NewOffset(long partition, long offset, long generation, String text, int leaderEpoch) {
+        public NewOffset(long partition, long offset, long generation, String text) {
+            this(partition, offset, generation, text, OffsetApi.NO_EPOCH);
+        }
+    }
 
     /** Stores offsets by Kafka's rules: the last commit wins. Presumes that the sender's epoch entitles it. */
     record Replace(String group, OffsetApi.Sender sender, List<LastOffset> offsets) implements Command {

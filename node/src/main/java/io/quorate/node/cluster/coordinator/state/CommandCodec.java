@@ -36,6 +36,7 @@ public final class CommandCodec {
     private static final int RESTATE_PART = 19;
     private static final int REPLACE = 20;
     private static final int SUBSCRIBE = 21;
+    private static final int COMMIT_WITH_EPOCHS = 22;
 
     record Batch(boolean isWide, boolean isTimeSure, List<Command> commands) {}
 
@@ -74,11 +75,7 @@ public final class CommandCodec {
 
     private static FieldWriter write(FieldWriter out, Command command) {
         return switch (command.kind()) {
-            case COMMIT -> {
-                Command.Commit commit = (Command.Commit) command;
-                yield writeOffsets(
-                        out.number(COMMIT).text(commit.member()).number(commit.sequence()), commit.offsets());
-            }
+            case COMMIT -> writeCommit(out, (Command.Commit) command);
             case JOIN -> {
                 Command.Join join = (Command.Join) command;
                 yield join.formerIds().isEmpty()
@@ -175,6 +172,13 @@ public final class CommandCodec {
             case RELEASE -> new Command.Release(group, in.text(), in.number(), in.list(in::number));
             case FORGET -> new Command.Forget(group, in.list(in::number));
             case COMMIT -> new Command.Commit(group, in.text(), in.number(), readOffsets(in));
+            case COMMIT_WITH_EPOCHS ->
+                new Command.Commit(
+                        group,
+                        in.text(),
+                        in.number(),
+                        in.list(() -> new Command.NewOffset(
+                                in.number(), in.number(), in.number(), in.text(), (int) (in.number() - 1))));
             case RESET -> new Command.Reset(group, readOffsets(in));
             case RESET_TOPICS -> new Command.Reset(group, readOffsets(in), in.list(in::text));
             case DELETE_OFFSETS ->
@@ -192,11 +196,25 @@ public final class CommandCodec {
         };
     }
 
+    private static FieldWriter writeCommit(FieldWriter out, Command.Commit commit) {
+        boolean hasEpochs = commit.offsets().stream().anyMatch(offset -> offset.leaderEpoch() != OffsetApi.NO_EPOCH);
+        out.number(hasEpochs ? COMMIT_WITH_EPOCHS : COMMIT)
+                .text(commit.member())
+                .number(commit.sequence());
+        return hasEpochs
+                ? out.list(commit.offsets(), offset -> writeOffset(out, offset).number(offset.leaderEpoch() + 1L))
+                : writeOffsets(out, commit.offsets());
+    }
+
     private static FieldWriter writeOffsets(FieldWriter out, List<Command.NewOffset> offsets) {
-        return out.list(offsets, offset -> out.number(offset.partition())
+        return out.list(offsets, offset -> writeOffset(out, offset));
+    }
+
+    private static FieldWriter writeOffset(FieldWriter out, Command.NewOffset offset) {
+        return out.number(offset.partition())
                 .number(offset.offset())
                 .number(offset.generation())
-                .text(offset.text()));
+                .text(offset.text());
     }
 
     private static List<Command.NewOffset> readOffsets(FieldReader in) {

@@ -36,6 +36,11 @@ public final class Group {
             this(offset, text, timeMillis, generation, sequence, OffsetApi.NO_EPOCH);
         }
 
+        /** That of a member's commit, or 0. Kafka's commits do not count: their epochs may be from another cluster. */
+        public long lastGeneration() {
+            return generation == 0 ? 0 : Math.max(0, leaderEpoch);
+        }
+
         public Committed committed() {
             return new Committed(offset, text, timeMillis);
         }

@@ -170,7 +170,13 @@ final class OffsetRules {
         for (NewOffset offset : offsets) {
             group.put(
                     offset.partition(),
-                    new StoredOffset(offset.offset(), offset.text(), timeMillis, offset.generation(), sequence));
+                    new StoredOffset(
+                            offset.offset(),
+                            offset.text(),
+                            timeMillis,
+                            offset.generation(),
+                            sequence,
+                            offset.leaderEpoch()));
         }
     }
 

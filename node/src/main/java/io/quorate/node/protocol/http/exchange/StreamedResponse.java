@@ -23,6 +23,7 @@ public abstract class StreamedResponse {
     protected static final String RECONNECT_SOON = "retry: 500\n";
     protected static final int PIECE_BYTES = 32 << 10;
 
+    private static final String RECONNECT_LATE = "retry: 10000\n";
     private static final Refusal SHUTTING_DOWN = Refusal.of(
                     Reason.SHUTTING_DOWN, "this node is shutting down; go on at another one, behind the last record")
             .retryAfter(500);
@@ -129,8 +130,8 @@ public abstract class StreamedResponse {
 
     /**
      * An EventSource reconnects when a response ends, and gives up for ever after an error status. So it gets a status
-     * only if a retry cannot help. For other clients the connection is cut after the refusal, so that they cannot take
-     * the response for complete.
+     * only if a retry cannot help. It hides the reason of a status from its page, so HISTORY_CHANGED is always an event.
+     * For other clients the connection is cut after the refusal, so that they cannot take the response for complete.
      */
     public final void onRefused(Problem problem) {
         if (over || writing) {
@@ -138,11 +139,12 @@ public abstract class StreamedResponse {
             return;
         }
         over = true;
-        if (events && (begun || (problem.retryable() && !problem.is(Reason.UNAUTHENTICATED)))) {
+        boolean eventSource = exchange.request().getHeaders().contains(HttpHeader.ACCEPT, EVENTS);
+        boolean mustBeSeen = eventSource && problem.is(Reason.HISTORY_CHANGED);
+        if (events && (begun || mustBeSeen || (problem.retryable() && !problem.is(Reason.UNAUTHENTICATED)))) {
             begin();
-            ByteString event = ByteString.copyFromUtf8(RECONNECT_SOON + "event: refusal\ndata: "
-                    + withPosition(problem).toLine().toStringUtf8() + "\n");
-            boolean eventSource = exchange.request().getHeaders().contains(HttpHeader.ACCEPT, EVENTS);
+            ByteString event = ByteString.copyFromUtf8((mustBeSeen ? RECONNECT_LATE : RECONNECT_SOON)
+                    + "event: refusal\ndata: " + withPosition(problem).toLine().toStringUtf8() + "\n");
             exchange.write(event, eventSource ? () -> finish(ByteString.EMPTY) : this::cut);
         } else if (begun) {
             ByteString lineBreak = ByteString.copyFromUtf8(contentType.equals(LINES) ? "" : "\n");

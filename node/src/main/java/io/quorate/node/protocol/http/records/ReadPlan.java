@@ -36,11 +36,20 @@ final class ReadPlan {
         /** The offset after the last record that has come from the node. */
         long nextOffset;
 
+        /** The generation of that record; 0 if unknown. */
+        long lastGeneration;
+
         /** Where a read that does not follow ends. */
         long endOffset;
 
         long lowWatermark;
         long highWatermark;
+
+        /** The generation of the record before the high-water mark; 0 if unknown. */
+        long highGeneration;
+
+        /** Where to go on, if the partition has lost records that the cursor has passed. */
+        private OptionalLong changedAt = OptionalLong.empty();
 
         private Range(Topic topic, int partition) {
             this.partition = partition;
@@ -72,8 +81,9 @@ final class ReadPlan {
     }
 
     void locate(TopicCalls topicCalls, Runnable then, Consumer<Problem> onRefused) {
-        topicCalls.forEach(
-                ranges, this::locate, () -> refusal.or(this::whyOutOfRange).ifPresentOrElse(onRefused, () -> {
+        topicCalls.forEach(ranges, this::locate, () -> refusal.or(this::whyChanged)
+                .or(this::whyOutOfRange)
+                .ifPresentOrElse(onRefused, () -> {
                     shareMaxRecords();
                     then.run();
                 }));
@@ -104,7 +114,15 @@ final class ReadPlan {
         Consumer<ReadResponse> onTail = marks -> {
             note(range, marks);
             OptionalLong known = cursor.position(range.partition);
-            if (known.isPresent() || !request.hasAppendTimeMs()) {
+            long generation = cursor.lastGeneration(range.partition);
+            if (known.isPresent()
+                    && generation != 0
+                    && (generation != range.highGeneration || known.getAsLong() > range.highWatermark)) {
+                tail.setOffset(known.getAsLong())
+                        .setUntilOffset(known.getAsLong())
+                        .setLastGeneration(generation);
+                checkHistory(range, calls, tail.build(), done, onRefused);
+            } else if (known.isPresent() || !request.hasAppendTimeMs()) {
                 startAt(range, known.orElse(request.getLatest() ? range.highWatermark : range.lowWatermark), done);
             } else {
                 calls.ask(
@@ -115,6 +133,24 @@ final class ReadPlan {
             }
         };
         calls.ask(LogServiceGrpc.getReadMethod(), tail.build(), onTail, onRefused);
+    }
+
+    /** @param nothing a read of no records at the cursor's position */
+    private void checkHistory(
+            Range range, NodeCalls calls, ReadRequest nothing, Runnable done, Consumer<Problem> onRefused) {
+        Runnable start = () -> startAt(range, nothing.getOffset(), done);
+        calls.ask(LogServiceGrpc.getReadMethod(), nothing, same -> start.run(), problem -> {
+            if (problem.is(Reason.HISTORY_CHANGED)) {
+                range.changedAt =
+                        OptionalLong.of(Long.parseLong(problem.metadata().getOrDefault("next_offset", "0")));
+                start.run();
+            } else if (problem.is(Reason.TRIMMED) || problem.is(Reason.BEYOND_TAIL)) {
+                // These are reported for all partitions together.
+                start.run();
+            } else {
+                onRefused.accept(problem);
+            }
+        });
     }
 
     /** As fresh as the tail: a replica that is behind would name its own end, and so records before the time. */
@@ -137,6 +173,7 @@ final class ReadPlan {
     private void note(Range range, ReadResponse marks) {
         range.lowWatermark = marks.getLowWatermark();
         range.highWatermark = marks.getHighWatermark();
+        range.highGeneration = marks.getLastGeneration();
         range.endOffset = marks.getHighWatermark();
         if (marks.hasSessionToken()) {
             session =
@@ -149,7 +186,9 @@ final class ReadPlan {
 
     private void startAt(Range range, long offset, Runnable done) {
         range.nextOffset = offset;
-        cursor.set(range.partition, offset);
+        long known = cursor.lastGeneration(range.partition);
+        range.lastGeneration = known == 0 && offset == range.highWatermark ? range.highGeneration : known;
+        cursor.set(range.partition, offset, range.lastGeneration);
         done.run();
     }
 
@@ -158,6 +197,24 @@ final class ReadPlan {
             case CONSISTENCY_UNSPECIFIED, CONSISTENCY_LEADER, CONSISTENCY_LINEARIZABLE_ANY_REPLICA -> true;
             default -> false;
         };
+    }
+
+    private Optional<Problem> whyChanged() {
+        List<Range> changed =
+                ranges.stream().filter(range -> range.changedAt.isPresent()).toList();
+        TopicCursor after = cursor.copy();
+        changed.forEach(range -> after.set(range.partition, range.changedAt.orElseThrow(), 0));
+        return changed.stream()
+                .findFirst()
+                .map(first -> Problem.of(Refusal.of(
+                                Reason.HISTORY_CHANGED,
+                                "the cursor has passed records that may be lost in a recovery or a restore from a backup, in "
+                                        + changed.size() + " of the partitions; partition " + first.partition
+                                        + " goes on from offset " + first.changedAt.orElseThrow()
+                                        + ". To read on in all of them, use the metadata cursor_after_gap")
+                        .with("partition", first.partition)
+                        .with("next_offset", first.changedAt.orElseThrow())
+                        .with("cursor_after_gap", after.toText())));
     }
 
     private Optional<Problem> whyOutOfRange() {
@@ -217,10 +274,16 @@ final class ReadPlan {
         return true;
     }
 
-    /** The cursor after a whole read that does not follow. */
+    /**
+     * The cursor after a whole read that does not follow. It is needed before the records, so the newest generation
+     * stands in for that of the last one. After a break, that may refuse a cursor needlessly, but misses no loss.
+     */
     String endCursor() {
         TopicCursor end = cursor.copy();
-        ranges.forEach(range -> end.set(range.partition, range.endOffset));
+        ranges.forEach(range -> end.set(
+                range.partition,
+                range.endOffset,
+                range.endOffset == range.nextOffset ? range.lastGeneration : range.highGeneration));
         return end.toText();
     }
 
@@ -248,8 +311,9 @@ final class ReadPlan {
     Optional<String> sessionToken() {
         return session.map(token -> {
             TreeMap<Long, SessionToken.Seen> seen = new TreeMap<>();
-            ranges.forEach(
-                    range -> seen.put(range.groupId, new SessionToken.Seen(range.lowWatermark, range.highWatermark)));
+            ranges.forEach(range -> seen.put(
+                    range.groupId,
+                    new SessionToken.Seen(range.lowWatermark, range.highWatermark, range.highGeneration)));
             return token.merge(new SessionToken(token.cluster(), 0, seen)).text();
         });
     }

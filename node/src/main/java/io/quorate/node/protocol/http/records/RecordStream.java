@@ -30,16 +30,22 @@ import org.jspecify.annotations.Nullable;
  * Sends records as JSON lines or, if the read follows the log, as server-sent events. The next piece is made only when
  * the client has taken the last one. HTTP loop only.
  *
- * <p>The id of an event is the position after it: the partition's group id and the next offset. With the group id, a
- * client that resumes notices a topic that was deleted and created again.
+ * <p>The id of an event is the position after it: the partition's group id, the next offset, and the generation of the
+ * record before that if it is known. So a client that resumes notices a topic that was created again, or restored.
  */
 public final class RecordStream extends StreamedResponse implements ResumingRead.Sink {
     private static final Shape RECORD = Shape.of(ReadRecord.getDescriptor());
-    private static final Pattern POSITION = Pattern.compile("([1-9][0-9]{0,17}):([0-9]{1,18})");
+    private static final Pattern POSITION = Pattern.compile("([1-9][0-9]{0,17}):([0-9]{1,18})(?::([0-9]{1,18}))?");
 
     private final NodeCalls calls;
     private final ReadRequest.Builder request;
     private @Nullable ResumingRead read;
+
+    /** For the next id; 0 if unknown. */
+    private long lastGeneration;
+
+    /** False while the cluster may have nodes that refuse an id with a generation. */
+    private boolean namesGenerations;
 
     public RecordStream(Exchange exchange, NodeCalls calls, ReadRequest request) {
         super(exchange, request.getFollow() ? EVENTS : LINES);
@@ -72,7 +78,9 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
                     "must be the id of an event, such as 7:42, not " + BadInputException.quoted(id)
                             + "; to start at an offset, use ?offset=42");
         }
-        request.setGroupId(Long.parseLong(position.group(1))).setOffset(Long.parseLong(position.group(2)));
+        request.setGroupId(Long.parseLong(position.group(1)))
+                .setOffset(Long.parseLong(position.group(2)))
+                .setLastGeneration(position.group(3) == null ? 0 : Long.parseLong(position.group(3)));
     }
 
     private void onDescribed(Topic topic) {
@@ -90,6 +98,7 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
     }
 
     private void open() {
+        lastGeneration = request.getLastGeneration();
         read = new ResumingRead(exchange, calls, new ResponseMemory(exchange, 0), request.build(), this);
         read.next();
     }
@@ -101,6 +110,10 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
         }
         JsonOutput piece = new JsonOutput();
         boolean first = !hasBegun();
+        namesGenerations |= response.hasLastGeneration();
+        if (response.getRecordsCount() == 0) {
+            lastGeneration = ResumingRead.generationAfter(response, lastGeneration);
+        }
         if (first) {
             begin().put("Quorate-Group-Id", request.getGroupId())
                     .put("Quorate-Low-Watermark", response.getLowWatermark())
@@ -148,6 +161,7 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
         while (records.hasNext() && piece.sizeBytes() < PIECE_BYTES) {
             ReadRecord record = records.next();
             if (events) {
+                lastGeneration = record.getGeneration();
                 piece.raw(idAndData(record.getOffset() + 1))
                         .message(RECORD, record)
                         .raw("\n\n");
@@ -167,7 +181,8 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
     }
 
     private String idAndData(long nextOffset) {
-        return "id: " + request.getGroupId() + ":" + nextOffset + "\ndata: ";
+        String generation = namesGenerations && lastGeneration > 0 ? ":" + lastGeneration : "";
+        return "id: " + request.getGroupId() + ":" + nextOffset + generation + "\ndata: ";
     }
 
     @Override

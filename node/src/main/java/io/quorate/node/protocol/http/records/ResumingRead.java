@@ -107,8 +107,17 @@ final class ResumingRead {
         sink.onResponse(response);
     }
 
+    /** Returns the generation of the record before the response's next offset; 0 if unknown. */
+    static long generationAfter(ReadResponse response, long before) {
+        if (response.getRecordsCount() > 0) {
+            return response.getRecords(response.getRecordsCount() - 1).getGeneration();
+        }
+        boolean isAtEnd = response.getNextOffset() == response.getHighWatermark();
+        return before == 0 && isAtEnd ? response.getLastGeneration() : before;
+    }
+
     private void advancePast(ReadResponse response) {
-        rest.setOffset(response.getNextOffset());
+        rest.setOffset(response.getNextOffset()).setLastGeneration(generationAfter(response, rest.getLastGeneration()));
         if (response.hasSessionToken()) {
             // The next call may reach another replica, whose watermarks must not be lower.
             rest.setSessionToken(response.getSessionToken());

@@ -116,6 +116,7 @@ final class TopicRead {
                 .setPartition(range.partition)
                 .setGroupId(range.groupId)
                 .setOffset(range.nextOffset)
+                .setLastGeneration(range.lastGeneration)
                 .setPlain(true)
                 // The plan has fulfilled the session's token. From there on, offsets keep the read from going back.
                 .setConsistency(request.getConsistency());
@@ -128,10 +129,14 @@ final class TopicRead {
         response.getRecordsList().forEach(record -> {
             records.add(TopicRecords.of(range.partition, record, maxValueBytes));
             range.nextOffset = record.getOffset() + 1;
+            range.lastGeneration = record.getGeneration();
         });
         if (request.getFollow()) {
             range.lowWatermark = Math.max(range.lowWatermark, response.getLowWatermark());
-            range.highWatermark = Math.max(range.highWatermark, response.getHighWatermark());
+            if (response.getHighWatermark() > range.highWatermark) {
+                range.highWatermark = response.getHighWatermark();
+                range.highGeneration = response.getLastGeneration();
+            }
         }
     }
 

@@ -201,7 +201,7 @@ public final class TopicStream extends StreamedResponse implements TopicRead.Sin
     }
 
     private void add(JsonOutput piece, TopicRecord record) {
-        plan().cursor.set(record.getPartition(), record.getOffset() + 1);
+        plan().cursor.set(record.getPartition(), record.getOffset() + 1, record.getGeneration());
         if (events) {
             piece.raw(idAndData()).message(RECORD, record).raw("\n\n");
         } else if (document) {

@@ -50,7 +50,8 @@ final class GroupArguments {
                     Requests.partition(offset.getTopic(), offset.getPartition(), offset.getGroupId()),
                     Requests.number("offsets.offset", offset.getOffset()),
                     Requests.number("offsets.generation", offset.getGeneration()),
-                    offset.getText()));
+                    offset.getText(),
+                    Requests.number("offsets.last_generation", offset.getLastGeneration())));
         }
         return new GroupOffsets.Commit(
                 request.getGroup(), request.getMemberId(), Requests.number("sequence", request.getSequence()), offsets);

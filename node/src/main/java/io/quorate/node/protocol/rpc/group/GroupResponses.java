@@ -49,6 +49,7 @@ final class GroupResponses {
                 .setPartition(assigned.partition().partition())
                 .setGroupId(assigned.partition().groupId())
                 .setGeneration(assigned.generation())
+                .setLastGeneration(assigned.lastGeneration())
                 .setText(assigned.text());
         assigned.committed().ifPresent(message::setCommitted);
         return message.build();
