@@ -47,6 +47,11 @@
       <fileMode>0755</fileMode>
     </file>
     <file>
+      <source>${project.basedir}/../deploy/helm/secure</source>
+      <outputDirectory>deploy/helm</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
+    <file>
       <source>${project.basedir}/../LICENSE</source>
       <fileMode>0644</fileMode>
     </file>

@@ -1,0 +1,123 @@
+{{/* The part of a pod's spec that nodes and Jobs share. It meets the Pod Security Standard "restricted". */}}
+{{- define "quorate.pod" -}}
+enableServiceLinks: false
+automountServiceAccountToken: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 7400
+  runAsGroup: 7400
+  fsGroup: 7400
+  # Otherwise each start would open the data directory to the group.
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- with .Values.imagePullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- range $field := list "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with get $.Values $field }}
+{{ $field }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "quorate.container" -}}
+image: {{ quote .Values.image }}
+imagePullPolicy: {{ .Values.imagePullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  readOnlyRootFilesystem: true
+  allowPrivilegeEscalation: false
+  capabilities: {drop: [ALL]}
+{{- end }}
+
+{{- define "quorate.jobResources" -}}
+resources:
+  requests: {cpu: 100m, memory: 256Mi}
+  # The command may take 512 MiB of heap.
+  limits: {memory: 768Mi}
+{{- end }}
+
+{{/* The variables of a node. They need ID before them. A change restarts the pods, so none depends on the number of nodes. */}}
+{{- define "quorate.environment" -}}
+{{- $half := div (sub (include "quorate.memoryMi" .) 512) 2 -}}
+- {name: QUORATE_CLUSTER_ID, value: {{ quote .Release.Name }}}
+- {name: QUORATE_NODE_ID, value: $(ID)}
+# The root of a volume is open to the group, and has lost+found.
+- {name: QUORATE_DATA_DIR, value: /var/lib/quorate/data}
+- {name: QUORATE_CLIENT_LISTEN, value: "0.0.0.0:7400"}
+- {name: QUORATE_CLIENT_ADVERTISE, value: "{{ include "quorate.host" (list . "$(ID)") }}:7400"}
+- {name: QUORATE_PEER_LISTEN, value: "0.0.0.0:7500"}
+- {name: QUORATE_HTTP_LISTEN, value: "0.0.0.0:7600"}
+- {name: QUORATE_HTTP_ALLOWED_HOSTS, value: {{ include "quorate.sharedHosts" . | quote }}}
+- {name: QUORATE_KAFKA_LISTEN, value: "0.0.0.0:9092"}
+- {name: QUORATE_HEAP, value: {{ $half }}m}
+- {name: QUORATE_DIRECT_MEMORY, value: {{ $half }}m}
+- {name: QUORATE_LOG_FORMAT, value: {{ .Values.logFormat }}}
+- {name: QUORATE_JAVA_OPTS, value: {{ .Values.javaOptions | default "" | quote }}}
+{{- if ne .Values.tls.source "none" }}
+- {name: QUORATE_TLS_CA_FILE, value: /etc/quorate/tls/ca.crt}
+- {name: QUORATE_TLS_CERT_FILE, value: /etc/quorate/tls/node-$(ID).crt}
+- {name: QUORATE_TLS_KEY_FILE, value: /etc/quorate/tls/node-$(ID).key}
+- {name: QUORATE_AUTH_ADMIN_FILE, value: /etc/quorate/admin/admin}
+{{- end }}
+{{- end }}
+
+{{/* The value "settings" as options of `quorate server`, in a JSON array. */}}
+{{- define "quorate.settings" -}}
+{{- $options := list }}
+{{- range $section, $keys := .Values.settings }}
+{{- range $key, $value := $keys }}
+{{- if kindIs "slice" $value }}
+{{- $value = join "," $value }}
+{{- else if not (kindIs "string" $value) }}
+{{- /* print would write a large number with an exponent. */}}
+{{- $value = toJson $value }}
+{{- end }}
+{{- $options = append $options (printf "--set=%s.%s=%s" $section $key $value) }}
+{{- end }}
+{{- end }}
+{{- toJson $options }}
+{{- end }}
+
+{{/* The template of a Job that gives the cluster its number of nodes. */}}
+{{- define "quorate.resize" -}}
+{{- $secured := ne .Values.tls.source "none" -}}
+metadata:
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+spec:
+  {{- include "quorate.pod" . | nindent 2 }}
+  restartPolicy: Never
+  containers:
+    - name: resize
+      {{- include "quorate.container" . | nindent 6 }}
+      {{- include "quorate.jobResources" . | nindent 6 }}
+      command:
+        - sh
+        - -ec
+        - |
+          {{- if $secured }}
+          admin=$(cat /etc/quorate/admin)
+          export QUORATE_CA_FILE=/etc/quorate/ca.crt QUORATE_USER="${admin%%:*}" QUORATE_PASSWORD="${admin#*:}"
+          {{- end }}
+          exec quorate cluster resize {{ .Values.nodes }} --peer '{{ include "quorate.host" (list . "{id}") }}:7500' \
+            --bootstrap {{ .Release.Name }}.{{ .Release.Namespace }}.svc
+      volumeMounts:
+        - {name: tmp, mountPath: /tmp}
+        {{- if $secured }}
+        - {name: login, mountPath: /etc/quorate, readOnly: true}
+        {{- end }}
+  volumes:
+    - {name: tmp, emptyDir: {}}
+    {{- if $secured }}
+    - name: login
+      projected:
+        defaultMode: 0440
+        sources:
+          - secret: {name: {{ include "quorate.authoritySecret" . }}, items: [{key: ca.crt, path: ca.crt}]}
+          - secret: {name: {{ include "quorate.adminSecret" . | quote }}, items: [{key: admin, path: admin}]}
+    {{- end }}
+{{- end }}

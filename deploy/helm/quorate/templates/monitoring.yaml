@@ -1,0 +1,39 @@
+{{- $name := .Release.Name }}
+{{- $labels := merge (include "quorate.labels" . | fromYaml) (.Values.monitoring.labels | default dict) }}
+{{- if .Values.monitoring.scrape }}
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ $name }}
+  labels: {{ toJson $labels }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "quorate.nodeLabels" . | nindent 6 }}
+  podMetricsEndpoints:
+    - port: http
+      interval: 15s
+      relabelings:
+        # Alerts and dashboards know a cluster by a job that begins with "quorate".
+        - {targetLabel: job, replacement: quorate/{{ .Release.Namespace }}/{{ $name }}}
+        - {targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
+      {{- if ne .Values.tls.source "none" }}
+      scheme: https
+      tlsConfig:
+        serverName: {{ $name }}.{{ .Release.Namespace }}.svc
+        ca:
+          secret: {name: {{ include "quorate.authoritySecret" . }}, key: ca.crt}
+      authorization:
+        credentials: {name: {{ quote .Values.monitoring.tokenSecret }}, key: token}
+      {{- end }}
+{{- end }}
+{{- if .Values.monitoring.alerts }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ $name }}
+  labels: {{ toJson $labels }}
+spec:
+  {{- .Files.Get "alerts.yaml" | required "the chart lacks alerts.yaml; copy it from deploy/monitoring" | nindent 2 }}
+{{- end }}

@@ -1,0 +1,77 @@
+{{- $name := .Release.Name }}
+# The first address of clients. It leads to the nodes that are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+  {{- with .Values.service.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+spec:
+  type: {{ .Values.service.type }}
+  selector:
+    {{- include "quorate.nodeLabels" . | nindent 4 }}
+  ports:
+    - {name: grpc, port: 7400}
+    - {name: http, port: 7600}
+    - {name: kafka, port: 9092}
+---
+# It includes the nodes that are not ready, so that a cluster without a majority can be asked why.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-console
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+spec:
+  publishNotReadyAddresses: true
+  sessionAffinity: ClientIP
+  selector:
+    {{- include "quorate.nodeLabels" . | nindent 4 }}
+  ports:
+    - {name: grpc, port: 7400}
+    - {name: http, port: 7600}
+{{- range until (int .Values.nodes) }}
+---
+# The address of one node. Unlike that of a pod it never changes, so no peer or client waits for a cache of DNS after a restart.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-{{ add1 . }}
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+spec:
+  # A node gets ready only after its peers have reached it.
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "quorate.nodeLabels" $ | nindent 4 }}
+    apps.kubernetes.io/pod-index: {{ add1 . | quote }}
+  ports:
+    - {name: grpc, port: 7400}
+    - {name: peer, port: 7500}
+    - {name: http, port: 7600}
+    - {name: kafka, port: 9092}
+{{- end }}
+{{- if .Values.networkPolicy }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "quorate.nodeLabels" . | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: 7400}, {port: 7600}, {port: 9092}]
+    - ports: [{port: 7500}]
+      from:
+        - podSelector:
+            matchLabels:
+              {{- include "quorate.nodeLabels" . | nindent 14 }}
+{{- end }}

@@ -1,0 +1,72 @@
+# The values of the chart. docs/guides/kubernetes.md explains the procedures.
+
+# Required: the image that you have built from deploy/Dockerfile, such as registry.example/quorate:0.1.0.
+image: ""
+imagePullPolicy: IfNotPresent
+# The names of Secrets.
+imagePullSecrets: []
+
+# 1 to 9. An upgrade with another number adds or removes nodes, and restarts no other pod.
+nodes: 3
+# How many nodes the cluster began with. 0: Helm remembers it. Set it if another program applies the output of `helm template`.
+founders: 0
+
+# zones: one pod on a worker, and the zones get equal numbers. workers: one pod on a worker. none: for trials on one worker.
+spread: zones
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+
+# Request and limit of a pod, in Mi or Gi. Of all that exceeds 512Mi, one half is heap and the other is direct memory.
+memory: 1280Mi
+# Only a request: a limit would throttle the node, and cause elections.
+cpu: 1
+
+# The volume of each node. Kubernetes allows no later change of these two values.
+storage:
+  size: 20Gi
+  # Empty: the default class.
+  className: ""
+
+tls:
+  # secret: the Secret RELEASE-tls, which deploy/helm/secure makes.
+  # cert-manager: an authority for this cluster alone, and a certificate for each node.
+  # none: no TLS and no logins. Whoever reaches a Service can read and delete everything.
+  source: secret
+# The Secret whose key "admin" has the line name:password. Empty: the chart makes RELEASE-admin, with a random password.
+adminSecret: ""
+# Further names by which clients reach the cluster, such as that of a load balancer.
+hosts: []
+# Lets only the nodes reach each other's peer port.
+networkPolicy: true
+
+# The Service RELEASE, for gRPC, HTTP and Kafka's protocol.
+service:
+  type: ClusterIP
+  annotations: {}
+
+# For the Prometheus Operator.
+monitoring:
+  # Makes a PodMonitor.
+  scrape: false
+  # The Secret whose key "token" has a token with the right to describe the cluster.
+  tokenSecret: ""
+  # Makes a PrometheusRule. Its alerts cover all clusters that a Prometheus scrapes, so one release is enough.
+  alerts: false
+  # The labels by which your Prometheus selects these two.
+  labels: {}
+
+# Further keys of docs/reference/configuration.md, nested as in quorate.yaml: {raft: {election_timeout_ticks: 40}}.
+settings: {}
+# Secrets with files that the settings name. Each is mounted at /etc/quorate/secrets/NAME.
+secrets: []
+# text or json
+logFormat: text
+javaOptions: ""
+
+# How long a restarted node must be ready before the next one stops.
+minReadySeconds: 10
+
+# The ids of nodes whose pods wait instead of starting the node, for repairs on their volumes. A running node is not affected.
+stopped: []
