@@ -33,7 +33,6 @@ class ContainerClusterTest {
     /** Runs before each test, because an assumption that fails in {@code BeforeAll} does not appear in the reports. */
     @BeforeEach
     void dockerAndImage() {
-        DockerEngine.require();
         image = NodeImage.require();
     }
 

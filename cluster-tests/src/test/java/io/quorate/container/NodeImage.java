@@ -14,14 +14,15 @@ import org.testcontainers.utility.DockerImageName;
  * cli/target/quorate. Its base is the first that exists of {@code QUORATE_BASE_IMAGE}, the image of deploy/base-image,
  * and the default of the Dockerfile.
  */
-final class NodeImage {
+public final class NodeImage {
     private static final String LOCAL_BASE = "quorate-base:local";
     private static final Path REPOSITORY = Path.of("..").toAbsolutePath().normalize();
 
     private NodeImage() {}
 
-    /** Ends the calling test as skipped (or failed) when there is nothing to build it from. */
-    static DockerImageName require() {
+    /** Ends the calling test as skipped (or failed) when there is no Docker engine, or nothing to build it from. */
+    public static DockerImageName require() {
+        DockerEngine.require();
         String given = System.getenv("QUORATE_IMAGE");
         return DockerImageName.parse(given != null ? given : build());
     }
@@ -31,7 +32,8 @@ final class NodeImage {
         if (!Files.isDirectory(distribution.resolve("lib"))) {
             DockerEngine.giveUp("cli/target/quorate is not built: run the tests with mvn verify");
         }
-        ImageFromDockerfile image = new ImageFromDockerfile("quorate-under-test:latest", true)
+        // In CI the image stays, so that a later suite finds its layers in Docker's cache.
+        ImageFromDockerfile image = new ImageFromDockerfile("quorate-under-test:latest", System.getenv("CI") == null)
                 .withFileFromPath("Dockerfile", REPOSITORY.resolve("deploy/Dockerfile"))
                 .withFileFromPath("cli/target/quorate", distribution);
         baseImage().ifPresent(base -> image.withBuildArg("BASE_IMAGE", base));

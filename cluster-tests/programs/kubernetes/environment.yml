@@ -1,0 +1,9 @@
+# Debian has no Kubernetes.
+channels:
+  - conda-forge
+dependencies:
+  - kubernetes-server=1.34.3
+  - kubernetes-client=1.34.3
+  - kubernetes-helm=4.2.0
+  - etcd=3.4.16
+  - coredns=1.8.4

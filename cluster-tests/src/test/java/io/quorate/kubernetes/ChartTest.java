@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kubernetes;
+
+import static io.quorate.manual.MonitoringFiles.all;
+import static io.quorate.manual.MonitoringFiles.texts;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import io.quorate.kafka.clients.Programs;
+import io.quorate.manual.MonitoringFiles;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+
+/** Checks what the chart renders, without a Kubernetes. */
+@Tag("kubernetes")
+@DisplayName("The Helm chart")
+class ChartTest {
+    @ParameterizedTest(name = "{0}")
+    @DisplayName("refuses a wrong value, and names the cause")
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            image=                                    | image is not set
+            nodes=10                                  | '/nodes': maximum: got 10, want 9
+            replicas=5                                | 'replicas' not allowed
+            spread=racks                              | 'zones', 'workers', 'none'
+            memory=2G                                 | '/memory'
+            memory=1Gi                                | at least 1280Mi
+            founders=5                                | only 3 nodes
+            stopped={4}                               | the nodes are 1 to 3
+            tls.source=none,service.type=LoadBalancer | strangers could read
+            tls.source=none,adminSecret=mine          | logins need TLS
+            monitoring.scrape=true                    | needs monitoring.tokenSecret
+            settings.tls.mode=off                     | tls.mode, which the chart sets itself
+            """)
+    void wrongValue(String values, String cause) {
+        template("log", values).refused(cause);
+    }
+
+    @Test
+    @DisplayName("refuses the name of a release that no Service can have")
+    void wrongName() {
+        template("my.log", "nodes=3").refused("letters, digits and hyphens");
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @DisplayName("has the same pod for any number of nodes, so that growth restarts none")
+    @ValueSource(strings = {"secret", "cert-manager", "none"})
+    void samePod(String source) {
+        assertEquals(pod("nodes=1,tls.source=" + source), pod("nodes=9,tls.source=" + source));
+    }
+
+    @Test
+    @DisplayName("asks cert-manager for the name of each node, and mounts the files where that node looks")
+    void certManager() {
+        List<JsonObject> certificates = render("tls.source=cert-manager", "Certificate");
+        List<JsonElement> mounted = all(pod("tls.source=cert-manager"), "sources")
+                .flatMap(sources -> sources.getAsJsonArray().asList().stream())
+                .toList();
+
+        IntStream.rangeClosed(1, 9).forEach(node -> {
+            JsonObject certificate = certificates.get(node);
+            assertEquals(List.of("urn:quorate:log:node:" + node), texts(certificate, "uris"));
+            assertTrue(certificate.toString().contains("\"log-" + node + ".shop.svc\""));
+            assertEquals(texts(certificate, "secretName"), texts(mounted.get(node), "name"));
+            assertEquals(List.of("node-" + node + ".crt", "node-" + node + ".key"), texts(mounted.get(node), "path"));
+        });
+    }
+
+    @Test
+    @DisplayName("has the alerts of deploy/monitoring, and scrapes under a job that they match")
+    void monitoring() {
+        String values = "monitoring.alerts=true,monitoring.scrape=true,monitoring.tokenSecret=prometheus";
+
+        assertEquals(
+                MonitoringFiles.read(MonitoringFiles.ALERTS),
+                render(values, "PrometheusRule").get(0).get("spec"));
+        assertEquals(
+                List.of("quorate/shop/log"), texts(render(values, "PodMonitor").get(0), "replacement"));
+    }
+
+    @Test
+    @DisplayName("gives the node half of the memory beyond 512 MiB as heap, and writes large numbers in full")
+    void memoryAndSettings() {
+        String pod = pod("memory=2Gi' --set-json 'settings={\"log\": {\"segment_bytes\": 67108864}}")
+                .toString();
+
+        assertTrue(pod.contains("{\"name\":\"QUORATE_HEAP\",\"value\":\"768m\"}"), pod);
+        assertTrue(pod.contains("--set=log.segment_bytes=67108864"), pod);
+        assertFalse(pod.contains("1280Mi"), pod);
+    }
+
+    private static JsonElement pod(String values) {
+        return render(values, "StatefulSet").get(0).getAsJsonObject("spec").get("template");
+    }
+
+    private static List<JsonObject> render(String values, String kind) {
+        Iterable<Object> documents = new Load(LoadSettings.builder().build())
+                .loadAllFromString(template("log", values).succeeded());
+        return StreamSupport.stream(documents.spliterator(), false)
+                .map(new Gson()::toJsonTree)
+                .filter(JsonElement::isJsonObject)
+                .map(JsonElement::getAsJsonObject)
+                .filter(object -> object.get("kind").getAsString().equals(kind))
+                .toList();
+    }
+
+    private static Command template(String release, String values) {
+        return Command.run("'" + Programs.file("kubernetes/target/conda/bin/helm") + "' -n shop template " + release
+                + " deploy/helm/quorate --set image=quorate:test --set '" + values + "'");
+    }
+}
