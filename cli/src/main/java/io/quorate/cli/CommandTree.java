@@ -31,6 +31,7 @@ import io.quorate.cli.output.Terminal;
 import io.quorate.cli.output.Terminal.ReaderGoneException;
 import io.quorate.cli.read.ReadVerb;
 import io.quorate.cli.read.TailVerb;
+import io.quorate.cli.recover.RecoverVerb;
 import io.quorate.cli.security.AclVerb;
 import io.quorate.cli.security.QuotaVerb;
 import io.quorate.cli.security.SecurityVerb;
@@ -133,6 +134,7 @@ final class CommandTree {
         verbs.put("quota", QuotaVerb::create);
         verbs.put("context", ContextVerb::create);
         verbs.put("log", LogVerb::create);
+        verbs.put("recover", RecoverVerb::create);
         verbs.put("explain", ExplainVerb::new);
         verbs.put("events", EventsVerb::new);
         verbs.put("support", SupportVerb::create);

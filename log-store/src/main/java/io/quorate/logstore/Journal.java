@@ -2,6 +2,8 @@
 package io.quorate.logstore;
 
 import io.quorate.logstore.internal.format.IdentityFile;
+import io.quorate.logstore.internal.inspect.OverlayDisk;
+import io.quorate.logstore.internal.inspect.ReportBuilder;
 import io.quorate.logstore.internal.journal.JournalFiles;
 import io.quorate.logstore.internal.journal.JournalSizes;
 import io.quorate.logstore.internal.journal.Replay;
@@ -105,6 +107,11 @@ public final class Journal implements AutoCloseable {
         return copy;
     }
 
+    /** Opens a log as a start would, but keeps all changes in memory. The log is not thread-safe. */
+    public LogStore dryRun(StoreIdentity identity) {
+        return copyFor(identity.groupId()).openLog(new OverlayDisk(disk), identity, ReportBuilder.CONFIG, task -> {});
+    }
+
     private IdentityFile identity() throws IOException {
         return IdentityFile.read(disk, root.resolve(IdentityFile.NAME));
     }
@@ -190,6 +197,16 @@ public final class Journal implements AutoCloseable {
             return kept;
         } catch (IOException e) {
             throw StorageException.of(files, "cannot be set aside", e);
+        }
+    }
+
+    /** Whether a {@link #setAside} of this group was interrupted. The group may have no log any more. */
+    public boolean isBeingSetAside(long groupId) {
+        Path files = DataDirectory.groupDirectory(root, groupId);
+        try {
+            return SetAside.isUnfinished(disk, root, files);
+        } catch (IOException e) {
+            throw StorageException.of(files, "cannot check whether it was set aside", e);
         }
     }
 

@@ -52,12 +52,12 @@ import io.quorate.node.replication.replica.TailBudget;
 import io.quorate.node.replication.replica.TickedReplicas;
 import io.quorate.node.replication.replica.TurnScheduler;
 import io.quorate.node.seam.GuardedLoop;
+import io.quorate.node.seam.Life;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.Membership;
 import io.quorate.raft.Prng;
 import io.quorate.raft.RaftCore;
-import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;
 import java.util.List;
@@ -66,9 +66,9 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -79,13 +79,6 @@ import org.slf4j.LoggerFactory;
  */
 final class AdmittedNode {
     private static final Logger LOG = LoggerFactory.getLogger(NodeRuntime.class);
-    /**
-     * The longest time between two stamps. Peers can tell a restored volume snapshot by its stamp only if the stamp was
-     * renewed after the snapshot was taken.
-     */
-    private static final long STAMP_MILLIS = 3_600_000;
-    /** The shortest time between two stamps, however often connections break. */
-    private static final long STAMP_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
     /** How often the node advances the moves of partitions. */
     private static final long MOVES_EVERY_MILLIS = 200;
 
@@ -104,6 +97,7 @@ final class AdmittedNode {
     private final Path dataDirectory;
     private final long diskId;
     private final OwnStamps stamps;
+    private final StampRenewal renewal;
     private final Peers peers;
     private final NodeTimers timers;
     private final EarlierLogs earlier;
@@ -129,7 +123,6 @@ final class AdmittedNode {
     private final Sources sources;
 
     private State state = State.ACTIVE;
-    private long stampedNanos;
     /** Completes a stop that was requested during the withdrawal. */
     private Runnable afterWithdrawal = () -> {};
 
@@ -147,6 +140,7 @@ final class AdmittedNode {
             GuardedLoop loop,
             DataDirectory directory,
             KnownPeers known,
+            Supplier<Life> life,
             OwnStamps stamps,
             Peers peers,
             Contacts contacts,
@@ -161,7 +155,6 @@ final class AdmittedNode {
         dataDirectory = seams.dataDirectory();
         diskId = directory.incarnation();
         timers = new NodeTimers(loop);
-        stampedNanos = loop.clock().nanoTime();
         NodeId self = settings.nodeId();
         Executor background = seams.backgroundExecutor();
 
@@ -175,6 +168,7 @@ final class AdmittedNode {
                 background,
                 seams.filesExecutor(),
                 settings.fileRoom());
+        directories.startTermsAt(life.get().generation());
         GroupLog registryLog;
         try {
             earlier = EarlierLogs.find(seams.disk(), directory, directories);
@@ -202,7 +196,8 @@ final class AdmittedNode {
                 loop, time, seams.disk(), dataDirectory, settings.maxEventBytes(), background, seams.readExecutor());
         journal = new NodeJournal(loop, time, recorder, this::nameOf, this::offsetAt);
         ReplicaObserver observer = new BothObservers(
-                seams.observer(), new BothObservers(journal.observer(), new MissingEntries(onEntriesMissing)));
+                seams.observer(),
+                new BothObservers(journal.observer(), new MissingEntries(loop, this::nameOf, onEntriesMissing)));
 
         TurnScheduler turns = new TurnScheduler(loop, seams.flushExecutor());
         ticked = turns.ticked();
@@ -216,6 +211,7 @@ final class AdmittedNode {
                 space::isFull,
                 disk::isSlow,
                 time::reading);
+        renewal = new StampRenewal(loop.clock(), timers, () -> stamps.renew(gossip::tellAll));
         liveness = new PeerLiveness(
                 contacts.others(),
                 settings.raft().electionTimeoutTicks(),
@@ -269,6 +265,7 @@ final class AdmittedNode {
                 earlier,
                 this::afterRegistryChanged);
         metadata = openRegistry(context, registryLog, known, guard, seams.prng());
+        metadata.startGroupIdsAt(() -> life.get().groupId());
 
         all = new AllReplicas(metadata, replicas);
         questions = new Questions(
@@ -427,7 +424,7 @@ final class AdmittedNode {
             groups.housekeep();
         });
         timers.repeat(Job.MOVES, MOVES_EVERY_MILLIS, this::advanceMoves);
-        timers.schedule(Job.STAMP_RENEWAL, STAMP_MILLIS, this::renewStamp);
+        renewal.start();
         timers.repeat(Job.JOURNAL, JOURNAL_EVERY_MILLIS, journalUpkeep::check);
         scrubber.start();
         LOG.info(
@@ -603,36 +600,8 @@ final class AdmittedNode {
         }
     }
 
-    // ---- detecting an outdated directory
-
-    private void renewStamp() {
-        stampedNanos = loop.clock().nanoTime();
-        stamps.renew(gossip::tellAll);
-        timers.schedule(Job.STAMP_RENEWAL, STAMP_MILLIS, this::renewStamp);
-    }
-
-    /** Renews the stamp unless it is very recent. Peers can then tell that any existing copy of the disk is older. */
+    /** See {@link StampRenewal#early}. */
     void renewStampEarly() {
-        if (loop.clock().nanoTime() - stampedNanos >= STAMP_PAUSE_NANOS) {
-            timers.cancel(Job.STAMP_RENEWAL);
-            renewStamp();
-        }
-    }
-
-    /** Reports when a leader remembers an acknowledgement from this node for entries that are not in the log here. */
-    private final class MissingEntries implements ReplicaObserver {
-        private final Consumer<String> onMissing;
-
-        MissingEntries(Consumer<String> onMissing) {
-            this.onMissing = onMissing;
-        }
-
-        @Override
-        public void onRaftEvent(long groupId, RaftEvent event) {
-            if (event instanceof RaftEvent.AcknowledgedMissing missing) {
-                loop.execute(() -> onMissing.accept("this node acknowledged entries of " + nameOf(groupId) + " up to "
-                        + missing.acknowledged() + ", but its log ends at " + missing.lastIndex()));
-            }
-        }
+        renewal.early();
     }
 }

@@ -4,8 +4,11 @@ package io.quorate.node;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.NodeWarnings;
+import io.quorate.node.cluster.recovery.CommittedFile;
+import io.quorate.node.cluster.recovery.PlanFile;
 import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.SecuritySetup;
@@ -130,6 +133,7 @@ public final class NodeRuntime {
                 settings.nodeId().value(),
                 seams.prng().nextLong());
         try {
+            new PlanFile(seams.disk(), seams.dataDirectory()).checkNoneUnfinished();
             DiskWarnings.raise(warnings, seams.disk(), directory, settings.logStore());
             // Assigned first, because the transport may ask for the disk id while it starts.
             started = new StartedNode(settings, seams, setup, directory, warnings, onAdmitted);
@@ -185,6 +189,28 @@ public final class NodeRuntime {
         } else {
             started.leave(onLeft);
         }
+    }
+
+    /**
+     * Notes how far the partitions are committed, so that a recovery can vouch for more records. The node does not need
+     * that, and a failure is only logged. Call it on the event loop, before {@link #stop}.
+     *
+     * @param onNoted runs on any thread
+     */
+    public void noteCommitted(Runnable onNoted) {
+        ClusterView view = api().view();
+        seams.readExecutor().execute(() -> {
+            try {
+                new CommittedFile(seams.disk(), seams.dataDirectory()).note(view);
+            } catch (StorageException e) {
+                LOG.info(
+                        "node {} has not noted its committed offsets: {}",
+                        settings.nodeId().value(),
+                        e.getMessage());
+            } finally {
+                onNoted.run();
+            }
+        });
     }
 
     /**

@@ -14,12 +14,14 @@ import io.quorate.node.cluster.admission.Admission;
 import io.quorate.node.cluster.admission.Candidacy;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.KnownPeersFile;
+import io.quorate.node.cluster.admission.LifeFile;
+import io.quorate.node.cluster.admission.Lives;
 import io.quorate.node.cluster.admission.MutualTrust;
 import io.quorate.node.cluster.admission.OwnStamps;
 import io.quorate.node.cluster.admission.PeerGuard;
 import io.quorate.node.cluster.admission.PeerRecords;
 import io.quorate.node.cluster.admission.Recognition;
-import io.quorate.node.cluster.admission.SecondCluster;
+import io.quorate.node.cluster.admission.Superseded;
 import io.quorate.node.cluster.metadata.Change;
 import io.quorate.node.cluster.metadata.Gossip;
 import io.quorate.node.cluster.metadata.NodeRecord;
@@ -30,19 +32,16 @@ import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.cluster.security.runtime.LocalSecurity;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.disk.SetAsideWarning;
-import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.UnreadableLogException;
-import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.node.seam.GuardedLoop;
+import io.quorate.node.seam.Life;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
 import io.quorate.raft.log.NodeId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,7 +53,8 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   not admitted ──its own disk or its peers admit it──► admitted ──its directory proves outdated──► withdrawn
- *                                                                 └─it has founded a second cluster─┘
+ *                                                                 ├─it has founded a second cluster─┤
+ *                                                                 └─it is from before a recovery────┘
  * </pre>
  *
  * <p>A node that has withdrawn is not admitted again while it runs. Event loop only.
@@ -80,6 +80,8 @@ final class StartedNode implements Transport.Receiver {
     private final LocalSecurity security;
     private final NodeWarnings warnings;
     private final FounderWatch founder;
+    private final Candidacies candidacies;
+    private final Lives lives;
     private final SetAsideWarning setAside;
     private final Consumer<Sources> onAdmitted;
     private Candidacy candidacy;
@@ -115,10 +117,13 @@ final class StartedNode implements Transport.Receiver {
         founder = new FounderWatch(settings, seams.dataDirectory(), loop.clock(), warnings);
         setAside = new SetAsideWarning(loop, seams.readExecutor(), seams.disk(), seams.dataDirectory(), warnings);
         KnownPeersFile file = new KnownPeersFile(seams.disk(), seams.dataDirectory());
-        KnownPeers known = file.read().orElseGet(() -> initialKnownPeers(file, setup));
+        candidacies = new Candidacies(settings, seams, directory, founder, this::records);
+        KnownPeers known = candidacies.readKnownPeers(file, setup);
         // A restarted peer is not trusted until its stamp is written. So these writes avoid the background executor,
         // where they would wait while logs are opened and files are prepared.
         records = new PeerRecords(loop, seams.readExecutor(), file, known);
+        LifeFile lifeFile = new LifeFile(seams.disk(), seams.dataDirectory());
+        lives = new Lives(loop, seams.readExecutor(), lifeFile, directory.incarnation(), warnings);
         stamps = new OwnStamps(
                 loop, seams.readExecutor(), directory.stamps(), seams.prng().split()::nextLong);
         peers = new Peers(loop.clock(), self, this::trusts);
@@ -138,41 +143,24 @@ final class StartedNode implements Transport.Receiver {
                 seams.transport(),
                 this::registeredNodes,
                 directory.incarnation(),
-                stamps::lineage);
+                () -> stamps.lineage().in(lives.own()));
         guard = new PeerGuard(
                 self,
                 records,
-                settings.joins() ? List.of() : configuredNodes(),
+                settings.joins() ? List.of() : candidacies.configuredNodes(),
                 contacts::registration,
                 () -> admitted != null && admitted.hasEmptyRegistryLog(),
-                seams.transport()::send);
-        candidacy = firstCandidacy(known);
+                (peer, verdict) -> seams.transport().send(peer, verdict.in(lives.own())));
+        candidacy = known.admission().isPresent() && lives.supersededBy().isPresent()
+                ? candidacies.superseded(lives.supersededBy().get())
+                : candidacies.first(stamps, contacts);
         trust = new MutualTrust(self, loop.clock(), guard::isStranger, peers::isUp);
         security = new LocalSecurity(self, loop, setup);
         api = unadmittedApi();
     }
 
-    /**
-     * Handles a directory without the file of known peers. A new node is a founder if it is the only node and no other
-     * machine can reach it. Otherwise it must hear from its peers, or listen for them.
-     */
-    private KnownPeers initialKnownPeers(KnownPeersFile file, SecuritySetup setup) {
-        if (GroupDirectories.exists(seams.disk(), directory, GroupName.METADATA.groupId())) {
-            file.checkNotNeeded(settings.nodeId(), newAdmission().isAlone());
-            LOG.warn("the file of known peers was missing, and is made again for a node without peers; check the disk");
-        } else {
-            if (!newAdmission().isAlone() || setup.ports().get().beyondLoopback()) {
-                return KnownPeers.EMPTY;
-            }
-            founder.onFounded();
-        }
-        KnownPeers first = new KnownPeers(OptionalInt.of(0), configuredNodes(), new TreeMap<>());
-        file.write(first);
-        return first;
-    }
-
-    private List<NodeId> configuredNodes() {
-        return List.copyOf(settings.peerAddresses().keySet());
+    private PeerRecords records() {
+        return records;
     }
 
     private SortedMap<NodeId, NodeRecord> registeredNodes() {
@@ -236,7 +224,7 @@ final class StartedNode implements Transport.Receiver {
             });
             setAside.update();
             timers.repeat(Job.SET_ASIDE, SetAsideWarning.EVERY_MILLIS, setAside::update);
-            seams.transport().start(this);
+            seams.transport().start(new LifeGate(this));
             contacts.reachKnown();
             // A closed node refuses clients in its first moments, which deserves no warning.
             if (security.whyStale().isEmpty()) {
@@ -282,34 +270,6 @@ final class StartedNode implements Transport.Receiver {
                 && !contacts.others().isEmpty();
     }
 
-    private Candidacy firstCandidacy(KnownPeers known) {
-        Optional<SecondCluster> second = founder.recorded(known);
-        if (second.isPresent()) {
-            return second.get();
-        }
-        return known.admission().isPresent() ? newRecognition() : newAdmission();
-    }
-
-    private Admission newAdmission() {
-        return new Admission(
-                settings.nodeId(), settings.joins(), configuredNodes(), directory.incarnation(), this::met);
-    }
-
-    private List<NodeId> met() {
-        return records.met();
-    }
-
-    private Recognition newRecognition() {
-        KnownPeers known = records.durable();
-        return new Recognition(
-                settings.nodeId(),
-                directory.incarnation(),
-                new Admission.Admitted(known.admission().getAsInt(), known.founders()),
-                stamps,
-                seams.dataDirectory().toString(),
-                contacts.others());
-    }
-
     private UnadmittedNode unadmittedApi() {
         return new UnadmittedNode(
                 settings,
@@ -318,6 +278,13 @@ final class StartedNode implements Transport.Receiver {
                 warnings,
                 () -> trust.whyTurnedAway().orElseGet(candidacy::waitsFor),
                 () -> trust.whyTurnedAway().isPresent() || candidacy.isBarred());
+    }
+
+    /** A new life must be durable first. The peer repeats its verdict in answer to the next status. */
+    private void admitTo(Life life, Admission.Admitted as) {
+        if (lives.enter(life, () -> runUnlessStopping(this::gossip))) {
+            admit(as);
+        }
     }
 
     private void admit(Admission.Admitted as) {
@@ -329,7 +296,7 @@ final class StartedNode implements Transport.Receiver {
 
     /** Starts the {@link AdmittedNode} once the admission is durable. Retries while disk space or files are short. */
     private void openReplicas(Runnable onOpened) {
-        if (admitted != null || stopping) {
+        if (admitted != null || stopping || candidacy instanceof Superseded) {
             return;
         }
         try {
@@ -340,6 +307,7 @@ final class StartedNode implements Transport.Receiver {
                     loop,
                     directory,
                     records.durable(),
+                    lives::own,
                     stamps,
                     peers,
                     contacts,
@@ -371,7 +339,7 @@ final class StartedNode implements Transport.Receiver {
         AdmittedNode node = active();
         if (node == null) {
             String before = candidacy.waitsFor();
-            candidacy.onStanding(from, standing).ifPresentOrElse(this::admit, () -> {
+            candidacy.onStanding(from, standing).ifPresentOrElse(as -> admitTo(standing.life(), as), () -> {
                 if (!before.equals(candidacy.waitsFor())) {
                     LOG.info("{}", candidacy.waitsFor());
                 }
@@ -408,7 +376,7 @@ final class StartedNode implements Transport.Receiver {
         } else {
             withdraw(
                     node,
-                    newRecognition(),
+                    candidacies.newRecognition(stamps, contacts),
                     "node " + to.value() + " has seen start " + seen + " of this data directory");
         }
     }
@@ -417,16 +385,18 @@ final class StartedNode implements Transport.Receiver {
         AdmittedNode node = active();
         if (node != null && !stopping) {
             stamps.outdate();
-            withdraw(node, newRecognition(), evidence);
+            withdraw(node, candidacies.newRecognition(stamps, contacts), evidence);
         }
     }
 
     /** Stops voting, acknowledging and serving, because peers know another state of this node than its directory has. */
-    private void withdraw(AdmittedNode node, Candidacy next, String evidence) {
+    private void withdraw(@Nullable AdmittedNode node, Candidacy next, String evidence) {
         candidacy = next;
         LOG.error("{} ({})", candidacy.waitsFor(), evidence);
         api = unadmittedApi();
-        node.withdraw(evidence);
+        if (node != null) {
+            node.withdraw(evidence);
+        }
         gossip();
     }
 
@@ -481,6 +451,7 @@ final class StartedNode implements Transport.Receiver {
         records.retry();
         security.logWarnings();
         AdmittedNode node = active();
+        lives.onRound(node != null && node.metadata().knowsLeader());
         if (node != null) {
             node.gossipAndReconcile();
             founder.onUnconfigured(contacts.unconfigured());
@@ -588,6 +559,21 @@ final class StartedNode implements Transport.Receiver {
                 guard.onSecondProcess(peer);
                 LOG.warn("a second process calls itself node {}: the one at {} is rejected", peer.value(), address);
                 ifActive(node -> node.journal().secondProcess(peer, address));
+            }
+        });
+    }
+
+    @Override
+    public Optional<Life> life() {
+        return records.durable().admission().isPresent() ? Optional.of(lives.own()) : Optional.empty();
+    }
+
+    @Override
+    public void onOtherLife(NodeId peer, Life life) {
+        runUnlessStopping(() -> {
+            lives.onOther(peer, life, contacts.others().size() + 1);
+            if (lives.supersededBy().isPresent() && !(candidacy instanceof Superseded)) {
+                withdraw(active(), candidacies.superseded(peer), "node " + peer.value() + " is in a later life");
             }
         });
     }

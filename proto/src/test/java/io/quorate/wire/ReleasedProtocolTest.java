@@ -14,6 +14,7 @@ import io.quorate.internal.v1.KnownPeers;
 import io.quorate.internal.v1.MetadataCommand;
 import io.quorate.internal.v1.NodeReport;
 import io.quorate.internal.v1.PeerFrame;
+import io.quorate.internal.v1.RecoveryPlan;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.ErrorReason;
@@ -54,6 +55,7 @@ class ReleasedProtocolTest {
             NodeReport.getDescriptor().getFile(),
             PeerFrame.getDescriptor().getFile(),
             MetadataCommand.getDescriptor().getFile(),
+            RecoveryPlan.getDescriptor().getFile(),
             KnownPeers.getDescriptor().getFile());
 
     private static TreeSet<String> known() {

@@ -9,7 +9,7 @@ import io.quorate.logstore.DirectoryInspection.Owner;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.NioDisk;
 import io.quorate.node.api.DirectoryAdvice;
-import io.quorate.node.cluster.admission.Adoption;
+import io.quorate.node.cluster.recovery.Adoption;
 import io.quorate.wire.text.FileKind;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
@@ -23,6 +23,7 @@ import picocli.CommandLine.Parameters;
             "Only for restoring a whole cluster: run this on the data directory of every node, and then start the nodes."
                     + " Records that are in no backup are lost. So are records that are in some backups only, unless the nodes"
                     + " with the newest backups start first.",
+            "Readers that have seen lost records are told so. Nodes that were not restored cannot join.",
             DirectoryAdvice.INSTEAD_OF_ADOPTING
         })
 final class NodeAdoptVerb extends Verb {
@@ -45,7 +46,7 @@ final class NodeAdoptVerb extends Verb {
             throw notFound("no directory " + path);
         }
         try {
-            Owner owner = Adoption.adopt(new NioDisk(), path)
+            Owner owner = Adoption.adopt(new NioDisk(), path, System.currentTimeMillis())
                     .orElseThrow(() -> notFound(path + " is not a node's data directory"));
             output.print(
                     terminal(),

@@ -19,6 +19,10 @@ public final class DirectoryAdvice {
     public static final String INSTEAD_OF_ADOPTING = "If a majority of the nodes still has its own data, move the"
             + " directory aside instead, start the node, and run quorate node readmit.";
 
+    /** For a group without a majority. Waiting loses nothing, so this comes after the advice to bring nodes back. */
+    public static final String AFTER_LOST_MAJORITY =
+            "only if their disks are lost for good, `quorate recover --help` shows how to go on without them";
+
     private static final int NAMES_SHOWN = 5;
     private static final String DUMP = "`quorate log dump DIR --group ID --records`";
 

@@ -95,6 +95,12 @@ public enum Feature {
     /** A node relays a call to the node that its client names, and leaves the checks of rights to that node. */
     RELAYED_CALLS(2),
 
+    /**
+     * A recovery or a restore begins a new life of the cluster. Only nodes that know this feature can share that life,
+     * so its commands do not wait until the feature is on.
+     */
+    LIVES(2),
+
     /** A node reports on itself to its peers. They ask each node whose release knows this feature, before it is on. */
     NODE_REPORTS(2);
 

@@ -149,13 +149,23 @@ public sealed interface PeerMessage {
      *
      * @param now the current stamp; empty if the node is not admitted or its release has no stamps
      * @param earlier previous stamps, as proof for the peers that have recorded them
+     * @param life the history of the cluster to which the directory belongs
      */
-    record Lineage(Optional<Stamp> now, List<Stamp> earlier, Origin origin) {
+    record Lineage(Optional<Stamp> now, List<Stamp> earlier, Origin origin, Life life) {
         /** The lineage of a new directory, or from a release without stamps. */
         public static final Lineage NONE = new Lineage(Optional.empty(), List.of(), Origin.ORIGINAL);
 
         public Lineage {
             earlier = List.copyOf(earlier);
+        }
+
+        /** Creates a lineage in the cluster's first life. */
+        public Lineage(Optional<Stamp> now, List<Stamp> earlier, Origin origin) {
+            this(now, earlier, origin, Life.FIRST);
+        }
+
+        public Lineage in(Life other) {
+            return new Lineage(now, earlier, origin, other);
         }
 
         /** Whether these stamps prove that the directory once had the given stamp. */
@@ -184,6 +194,7 @@ public sealed interface PeerMessage {
      * @param seen the last stamp that the sender has recorded for this disk
      * @param members the nodes of the cluster, as far as the sender knows
      * @param removed the nodes that have left the cluster
+     * @param life the sender's life, which a node takes over when it is admitted
      */
     record Standing(
             long incarnation,
@@ -192,11 +203,28 @@ public sealed interface PeerMessage {
             long knownIncarnation,
             Optional<Stamp> seen,
             List<NodeId> members,
-            List<NodeId> removed)
+            List<NodeId> removed,
+            Life life)
             implements PeerMessage {
         public Standing {
             members = List.copyOf(members);
             removed = List.copyOf(removed);
+        }
+
+        /** Creates a verdict in the cluster's first life. */
+        public Standing(
+                long incarnation,
+                Verdict verdict,
+                int admission,
+                long knownIncarnation,
+                Optional<Stamp> seen,
+                List<NodeId> members,
+                List<NodeId> removed) {
+            this(incarnation, verdict, admission, knownIncarnation, seen, members, removed, Life.FIRST);
+        }
+
+        public Standing in(Life other) {
+            return new Standing(incarnation, verdict, admission, knownIncarnation, seen, members, removed, other);
         }
 
         /** Creates a verdict without a stamp or lists of nodes. */

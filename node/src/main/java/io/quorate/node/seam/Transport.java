@@ -2,6 +2,7 @@
 package io.quorate.node.seam;
 
 import io.quorate.raft.log.NodeId;
+import java.util.Optional;
 
 /**
  * Carries messages between nodes. A message may be lost, delayed, duplicated or reordered, but not changed. All calls and callbacks run
@@ -29,6 +30,14 @@ public interface Transport {
 
         /** A peer has rejected this process, because it is connected to another one with this node's id. */
         default void onTurnedAway(NodeId by) {}
+
+        /** The life that a handshake shows and demands; empty for a node that was never admitted, which joins any. */
+        default Optional<Life> life() {
+            return Optional.empty();
+        }
+
+        /** A handshake has failed, because the peer is in another life. */
+        default void onOtherLife(NodeId peer, Life life) {}
     }
 
     /** Starts listening and connects to all peers. It keeps reconnecting until it is closed. */

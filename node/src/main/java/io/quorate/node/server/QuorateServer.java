@@ -59,6 +59,8 @@ public final class QuorateServer implements AutoCloseable {
 
     /** Time limit for each step of a stop, apart from the grace period for clients. */
     private static final Duration STEP_TIMEOUT = Duration.ofSeconds(5);
+    /** A stop does not wait long for a note that only a recovery reads. */
+    private static final Duration NOTE_TIMEOUT = Duration.ofSeconds(1);
 
     private static final int STEPS = 8;
 
@@ -452,6 +454,9 @@ public final class QuorateServer implements AutoCloseable {
                 CountDownLatch left = new CountDownLatch(1);
                 loop.execute(() -> runtime().leave(left::countDown));
                 await(grace.compareTo(STEP_TIMEOUT) < 0 ? grace : STEP_TIMEOUT, left::await);
+                CountDownLatch noted = new CountDownLatch(1);
+                loop.execute(() -> runtime().noteCommitted(noted::countDown));
+                await(NOTE_TIMEOUT, noted::await);
             }
         }
 

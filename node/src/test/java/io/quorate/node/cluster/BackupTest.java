@@ -14,6 +14,7 @@ import io.quorate.node.api.TopicPartition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -282,7 +283,9 @@ class BackupTest {
         // Start the newest copy first. The two older ones would form a majority without the last record.
         cluster.node(3).start();
         cluster.node(2).start();
-        cluster.await("a majority", () -> cluster.node(3).api().isReady());
+        cluster.await("a leader of the partition", () -> Stream.of(2, 3)
+                .flatMap(node -> cluster.node(node).api().view().localGroups().stream())
+                .anyMatch(group -> group.topic().equals(partition.topic()) && group.highWatermark() > 0));
         cluster.node(1).start();
 
         cluster.awaitReady();

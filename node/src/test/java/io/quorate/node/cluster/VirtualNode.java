@@ -8,7 +8,7 @@ import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.NodeRuntime;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.api.NodeApi;
-import io.quorate.node.cluster.admission.Adoption;
+import io.quorate.node.cluster.recovery.Adoption;
 import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.replication.group.ReplicaObserver;
@@ -285,7 +285,7 @@ final class VirtualNode {
 
     /** Declares, as an operator would, that the disk holds the node's newest state. The node must be down. */
     void adopt() {
-        if (Adoption.adopt(disk, Path.of("/data")).isEmpty()) {
+        if (Adoption.adopt(disk, Path.of("/data"), time.currentTimeMillis()).isEmpty()) {
             throw new IllegalStateException("no node has used this disk");
         }
     }

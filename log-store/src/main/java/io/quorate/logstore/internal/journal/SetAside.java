@@ -51,6 +51,11 @@ public final class SetAside {
         return target;
     }
 
+    /** Whether {@link #log} has begun a directory for these files, and has not finished it. */
+    public static boolean isUnfinished(Disk disk, Path root, Path files) throws IOException {
+        return disk.exists(unused(disk, root, "group-" + files.getFileName(), IdentityFile.NAME));
+    }
+
     /** The directory with the files of a lost journal, before or after {@link #beginJournal}. It need not exist. */
     static Path lostJournal(Disk disk, Path root) throws IOException {
         return root.resolve(disk.list(root.resolve(LOST_JOURNAL)).isEmpty() ? JournalFiles.DIRECTORY : LOST_JOURNAL);

@@ -6,7 +6,7 @@ import io.quorate.raft.log.NodeId;
 import java.util.Optional;
 
 /** Decides from the answers of its peers whether this node is admitted. Event loop only. */
-public sealed interface Candidacy permits Admission, Recognition, SecondCluster {
+public sealed interface Candidacy permits Admission, Recognition, SecondCluster, Superseded {
     /** Handles a peer's answer. Returns the admission once it is certain. */
     Optional<Admission.Admitted> onStanding(NodeId from, Standing standing);
 

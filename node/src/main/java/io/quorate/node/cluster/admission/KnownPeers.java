@@ -132,7 +132,7 @@ public record KnownPeers(
         return new KnownPeers(admission, founders, fewer, outsiders);
     }
 
-    KnownPeers withOutsiders(List<NodeId> met) {
+    public KnownPeers withOutsiders(List<NodeId> met) {
         return new KnownPeers(admission, founders, nodes, met);
     }
 

@@ -10,12 +10,8 @@ import io.quorate.logstore.MirroredFile;
 import io.quorate.logstore.Stamp;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
-import io.quorate.logstore.io.DiskFile;
-import io.quorate.logstore.io.DurableFile;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.raft.log.NodeId;
-import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,7 +19,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
-import java.util.zip.CRC32C;
 
 /**
  * Stores {@link KnownPeers} in two files of the data directory. Blocks; one call at a time.
@@ -31,20 +26,13 @@ import java.util.zip.CRC32C;
  * <p>{@value #SEEN} holds the stamps of the peers. A peer gets a new stamp at each start and is not trusted until the
  * stamp is stored. This file is overwritten in place, so that a full disk does not shut out a peer.
  *
- * <p>{@value #NAME} holds everything else. It is replaced by renaming a forced temporary file, so a crash leaves either
- * the old or the new version. Its layout is:
- *
- * <pre>
- *   0  8  magic "QRTMEMB\n"
- *   8  4  length of the body in bytes
- *  12  4  CRC32C of the body
- *  16     body: quorate.internal.v1.KnownPeers
- * </pre>
+ * <p>{@value #NAME} holds everything else. It is a {@link CheckedFile} with the magic "QRTMEMB\n" and a
+ * {@code quorate.internal.v1.KnownPeers}.
  */
 public final class KnownPeersFile {
     static final String NAME = "MEMBERS";
     static final long MAGIC = 0x5152544D454D420AL;
-    static final int HEADER_BYTES = 16;
+    static final int HEADER_BYTES = CheckedFile.HEADER_BYTES;
     static final String SEEN = "SEEN";
     static final long SEEN_MAGIC = 0x515254534545_4E0AL;
 
@@ -52,16 +40,16 @@ public final class KnownPeersFile {
     /** Enough for the stamps of {@link KnownPeers#MAX_NODES} peers. */
     private static final int MAX_SEEN_BYTES = 16_000;
 
-    private final Disk disk;
     private final Path directory;
+    private final CheckedFile file;
     private final MirroredFile seen;
     private byte[] writtenMembers = {};
     private byte[] writtenSeen = {};
 
     /** @param directory the node's data directory, which must exist */
     public KnownPeersFile(Disk disk, Path directory) {
-        this.disk = disk;
         this.directory = directory;
+        this.file = new CheckedFile(disk, directory.resolve(NAME), MAGIC, MAX_BODY_BYTES, KnownPeersFile::damaged);
         this.seen = new MirroredFile(disk, directory.resolve(SEEN), SEEN_MAGIC, MAX_SEEN_BYTES);
     }
 
@@ -72,19 +60,11 @@ public final class KnownPeersFile {
      * @throws StorageException if a file cannot be read
      */
     public Optional<KnownPeers> read() {
-        Path path = directory.resolve(NAME);
-        try {
-            if (!disk.exists(path)) {
-                return Optional.empty();
-            }
-            try (DiskFile file = disk.open(path)) {
-                KnownPeers members = decode(path, file);
-                writtenMembers = encode(members);
-                return Optional.of(withSeen(members));
-            }
-        } catch (IOException e) {
-            throw StorageException.of(path, "cannot be read", e);
-        }
+        return file.read(body -> peers(io.quorate.internal.v1.KnownPeers.parseFrom(body)))
+                .map(members -> {
+                    writtenMembers = encode(members);
+                    return withSeen(members);
+                });
     }
 
     /**
@@ -133,7 +113,7 @@ public final class KnownPeersFile {
      *
      * @throws StorageException if the disk fails
      */
-    void forgetSeen() {
+    public void forgetSeen() {
         seen.write(SeenStamps.getDefaultInstance().toByteArray());
         writtenSeen = new byte[0];
     }
@@ -146,30 +126,13 @@ public final class KnownPeersFile {
     public void write(KnownPeers peers) {
         byte[] members = encode(peers);
         if (!Arrays.equals(members, writtenMembers)) {
-            replaceMembers(members);
+            file.replace(members);
             writtenMembers = members;
         }
         byte[] stamps = encodeSeen(peers);
         if (!Arrays.equals(stamps, writtenSeen)) {
             seen.write(stamps);
             writtenSeen = stamps;
-        }
-    }
-
-    private void replaceMembers(byte[] body) {
-        Path path = directory.resolve(NAME);
-        try {
-            DurableFile.replace(
-                    disk,
-                    path,
-                    ByteBuffer.allocate(HEADER_BYTES + body.length)
-                            .putLong(MAGIC)
-                            .putInt(body.length)
-                            .putInt(checksum(body))
-                            .put(body)
-                            .flip());
-        } catch (IOException e) {
-            throw StorageException.of(path, "cannot be written", e);
         }
     }
 
@@ -215,26 +178,6 @@ public final class KnownPeersFile {
         return body.build().toByteArray();
     }
 
-    private static KnownPeers decode(Path path, DiskFile file) throws IOException {
-        ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-        if (file.read(header, 0) < HEADER_BYTES || header.getLong(0) != MAGIC) {
-            throw damaged(path);
-        }
-        int length = header.getInt(8);
-        if (length < 0 || length > MAX_BODY_BYTES || file.size() != HEADER_BYTES + (long) length) {
-            throw damaged(path);
-        }
-        ByteBuffer body = ByteBuffer.allocate(length);
-        if (file.read(body, HEADER_BYTES) < length || checksum(body.array()) != header.getInt(12)) {
-            throw damaged(path);
-        }
-        try {
-            return peers(io.quorate.internal.v1.KnownPeers.parseFrom(body.array()));
-        } catch (InvalidProtocolBufferException | IllegalArgumentException malformed) {
-            throw damaged(path);
-        }
-    }
-
     private static KnownPeers peers(io.quorate.internal.v1.KnownPeers body) {
         List<NodeId> founders = new ArrayList<>();
         body.getFoundersList().forEach(founder -> founders.add(new NodeId(founder)));
@@ -257,12 +200,6 @@ public final class KnownPeersFile {
                 founders,
                 nodes,
                 body.getOutsidersList().stream().map(NodeId::new).toList());
-    }
-
-    private static int checksum(byte[] bytes) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes);
-        return (int) crc.getValue();
     }
 
     private static CorruptLogException damaged(Path path) {

@@ -50,7 +50,7 @@ public final class PeerGuard {
     private final List<NodeId> founders;
     private final Registrations registrations;
     private final BooleanSupplier hasEmptyLog;
-    private final BiConsumer<NodeId, PeerMessage> send;
+    private final BiConsumer<NodeId, Standing> send;
     /** The peers whose last status claimed membership. */
     private final SortedMap<NodeId, Member> members = new TreeMap<>();
     /** The peers whose last status asked for admission. */
@@ -72,7 +72,7 @@ public final class PeerGuard {
             List<NodeId> founders,
             Registrations registrations,
             BooleanSupplier hasEmptyLog,
-            BiConsumer<NodeId, PeerMessage> send) {
+            BiConsumer<NodeId, Standing> send) {
         this.self = self;
         this.records = records;
         this.founders = List.copyOf(founders);

@@ -5,7 +5,8 @@
  * lost data cannot vote as the member it was. Read {@link io.quorate.node.cluster.admission.PeerGuard}, then
  * {@link io.quorate.node.cluster.admission.Admission} for an empty disk,
  * {@link io.quorate.node.cluster.admission.Recognition} for a copied one,
- * {@link io.quorate.node.cluster.admission.SecondCluster} for a founder that came back empty, and
+ * {@link io.quorate.node.cluster.admission.SecondCluster} for a founder that came back empty,
+ * {@link io.quorate.node.cluster.admission.Lives} for nodes from before a recovery, and
  * {@link io.quorate.node.cluster.admission.MutualTrust}. Fields named {@code incarnation} hold a disk id.
  */
 @NullMarked

@@ -173,7 +173,8 @@ public final class ClusterDiagnosis {
                 Cause.NO_QUORUM,
                 "no quorum",
                 where(groups, group -> !group.hasQuorum()),
-                "bring back the missing nodes, until each partition has a majority of its replicas");
+                "bring back the missing nodes, until each partition has a majority of its replicas; "
+                        + DirectoryAdvice.AFTER_LOST_MAJORITY);
         add(
                 Cause.NO_QUORUM,
                 "no replica has the log, see `quorate explain`",

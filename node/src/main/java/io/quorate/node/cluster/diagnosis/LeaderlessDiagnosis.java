@@ -4,6 +4,7 @@ package io.quorate.node.cluster.diagnosis;
 import static io.quorate.node.cluster.diagnosis.PartitionEvidence.names;
 import static io.quorate.node.cluster.diagnosis.PartitionEvidence.progress;
 
+import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.SpaceLevel;
@@ -57,7 +58,7 @@ final class LeaderlessDiagnosis {
                 facts,
                 "bring back " + (needed == wanted.size() ? names(wanted) : "one of " + names(wanted))
                         + "; that is enough (in a dev cluster: `quorate dev restart "
-                        + wanted.get(0) + "`)");
+                        + wanted.get(0) + "`); " + DirectoryAdvice.AFTER_LOST_MAJORITY);
     }
 
     void addNoQuorum() {

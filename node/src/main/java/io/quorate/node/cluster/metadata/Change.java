@@ -26,7 +26,8 @@ public sealed interface Change {
         ALTER_TOPIC,
         ALTER_SETTINGS,
         DRAIN_NODE,
-        RESTART_STEP
+        RESTART_STEP,
+        RECOVER
     }
 
     Kind kind();
@@ -143,6 +144,30 @@ public sealed interface Change {
         @Override
         public Kind kind() {
             return Kind.RESTART_STEP;
+        }
+    }
+
+    /**
+     * Begins a new life of the cluster. After a restore it only skips group ids.
+     *
+     * @param nextGroupId the next group id rises to this one
+     * @param members these nodes are members from now on, with these disks
+     */
+    record Recover(long nextGroupId, List<Member> members, List<Restart> partitions) implements Change {
+        /** @param incarnation the node's disk id */
+        public record Member(NodeId node, int admission, long incarnation) {}
+
+        /** @param source the member that is the partition's only voter now */
+        public record Restart(long groupId, NodeId source) {}
+
+        public Recover {
+            members = List.copyOf(members);
+            partitions = List.copyOf(partitions);
+        }
+
+        @Override
+        public Kind kind() {
+            return Kind.RECOVER;
         }
     }
 

@@ -15,12 +15,14 @@ import io.quorate.internal.v1.DrainNodeCommand;
 import io.quorate.internal.v1.MetadataCommand;
 import io.quorate.internal.v1.MovePartitionCommand;
 import io.quorate.internal.v1.RaiseFeatureLevelCommand;
+import io.quorate.internal.v1.RecoverCommand;
 import io.quorate.internal.v1.RestartStepCommand;
 import io.quorate.internal.v1.SettlePartitionCommand;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
 import io.quorate.node.cluster.maintenance.MaintenanceCodec;
 import io.quorate.node.cluster.security.AccessCodec;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
@@ -110,6 +112,7 @@ public final class MetadataCodec {
                         .setStep(MaintenanceCodec.encode(step.step()))
                         .setNowMs(step.nowMillis()));
             }
+            case RECOVER -> command.setRecover(recovery((Change.Recover) change));
             case CREATE_TOPIC -> command.setCreateTopic(creation((Change.CreateTopic) change));
             case ALTER_TOPIC -> command.setAlterTopic(alteration((Change.AlterTopic) change));
             case DELETE_TOPIC -> {
@@ -118,6 +121,33 @@ public final class MetadataCodec {
                         DeleteTopicCommand.newBuilder().setTopic(delete.topic()).setGroupId(delete.groupId()));
             }
         };
+    }
+
+    private static RecoverCommand.Builder recovery(Change.Recover recover) {
+        RecoverCommand.Builder command = RecoverCommand.newBuilder().setNextGroupId(recover.nextGroupId());
+        recover.members().forEach(member -> command.addNodesBuilder()
+                .setNodeId(member.node().value())
+                .setAdmission(member.admission())
+                .setDiskId(member.incarnation()));
+        recover.partitions().forEach(restart -> command.addPartitionsBuilder()
+                .setGroupId(restart.groupId())
+                .setSourceNodeId(MemberId.node(restart.source()).value())
+                .setTenure(MemberId.tenure(restart.source())));
+        return command;
+    }
+
+    private static Change recovery(RecoverCommand command) {
+        return new Change.Recover(
+                command.getNextGroupId(),
+                command.getNodesList().stream()
+                        .map(node -> new Change.Recover.Member(
+                                new NodeId(node.getNodeId()), node.getAdmission(), node.getDiskId()))
+                        .toList(),
+                command.getPartitionsList().stream()
+                        .map(restart -> new Change.Recover.Restart(
+                                restart.getGroupId(),
+                                MemberId.of(new NodeId(restart.getSourceNodeId()), restart.getTenure())))
+                        .toList());
     }
 
     private static CreateTopicCommand.Builder creation(Change.CreateTopic create) {
@@ -211,6 +241,7 @@ public final class MetadataCodec {
                 new Change.RestartStep(
                         MaintenanceCodec.decode(command.getRestartStep().getStep()),
                         command.getRestartStep().getNowMs());
+            case RECOVER -> recovery(command.getRecover());
             case ACCESS -> new Change.Access(AccessCodec.decode(command.getAccess()));
             case CREATE_TOPIC ->
                 new Change.CreateTopic(

@@ -40,6 +40,7 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -86,6 +87,7 @@ public final class MetadataService implements ReplicaListener {
     /** Answers to applied changes. They are sent after the listener has seen the changes. */
     private final List<Runnable> answers = new ArrayList<>();
 
+    private LongSupplier lowestGroupId = () -> 0;
     private boolean stopped;
     private boolean hasApplied;
     private boolean recovered;
@@ -125,6 +127,11 @@ public final class MetadataService implements ReplicaListener {
 
     public MetadataStateMachine registry() {
         return machine;
+    }
+
+    /** As leader, this node skips the lower group ids before it proposes anything else. */
+    public void startGroupIdsAt(LongSupplier lowest) {
+        lowestGroupId = lowest;
     }
 
     public ClusterSettings settings() {
@@ -401,6 +408,7 @@ public final class MetadataService implements ReplicaListener {
     /** Runs the {@link ClusterReconciler} if this node leads the metadata group. */
     public void keepUp() {
         if (replica.isReadyLeader()) {
+            skipGroupIds();
             reconciler.run();
             accessConditions.missingProof().ifPresent(proof -> changeAccess(proof, outcome -> {}));
         }
@@ -431,7 +439,18 @@ public final class MetadataService implements ReplicaListener {
                         () -> propose(new Change.Access(change), answer));
     }
 
+    private void skipGroupIds() {
+        if (machine.nextGroupId() < lowestGroupId.getAsLong()) {
+            append(new Change.Recover(lowestGroupId.getAsLong(), List.of(), List.of()), outcome -> {});
+        }
+    }
+
     private void propose(Change change, Consumer<Outcome> answer) {
+        skipGroupIds();
+        append(change, answer);
+    }
+
+    private void append(Change change, Consumer<Outcome> answer) {
         long requestId = prng.nextLong();
         ProposeResult result = replica.propose(new Proposal(
                 EntryType.COMMAND,

@@ -192,6 +192,10 @@ public final class MetadataStateMachine implements StateMachine {
         return groupId < nextGroupId;
     }
 
+    public long nextGroupId() {
+        return nextGroupId;
+    }
+
     /** Counts the creations and deletions of partitions. */
     public long partitionChanges() {
         long created = nextGroupId - 1;
@@ -289,6 +293,7 @@ public final class MetadataStateMachine implements StateMachine {
                 Change.RestartStep step = (Change.RestartStep) change;
                 yield maintain(maintenance.after(step.step(), step.nowMillis()));
             }
+            case RECOVER -> recover((Change.Recover) change);
             case CREATE_TOPIC -> create((Change.CreateTopic) change);
             case ALTER_TOPIC -> alter((Change.AlterTopic) change);
             case DELETE_TOPIC -> delete((Change.DeleteTopic) change);
@@ -374,6 +379,17 @@ public final class MetadataStateMachine implements StateMachine {
             }
         }
         return outcome;
+    }
+
+    private Outcome recover(Change.Recover recover) {
+        nextGroupId = Math.max(nextGroupId, recover.nextGroupId());
+        recover.members().forEach(nodes::recover);
+        Map<Long, NodeId> sources = new TreeMap<>();
+        recover.partitions().forEach(restart -> sources.put(restart.groupId(), restart.source()));
+        for (TopicState topic : List.copyOf(topics.values())) {
+            put(topic.restart(sources));
+        }
+        return new Outcome.Recovered();
     }
 
     private Outcome move(Change.MovePartition move) {

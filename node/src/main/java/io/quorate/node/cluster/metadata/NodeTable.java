@@ -105,14 +105,23 @@ final class NodeTable {
                                     + " times; give the machine another id")
                     .with("node", admit.node().value()));
         }
+        return putMember(admit.node(), admission, admit.incarnation());
+    }
+
+    void recover(Change.Recover.Member member) {
+        putMember(member.node(), member.admission(), member.incarnation());
+    }
+
+    private Outcome putMember(NodeId node, int admission, long incarnation) {
+        Optional<NodeRecord> known = find(node);
         State state = known.filter(NodeRecord::isMember).map(NodeRecord::state).orElse(State.ACTIVE);
         return put(new NodeRecord(
-                admit.node(),
+                node,
                 known.map(NodeRecord::clientAddress).orElse(""),
                 known.map(NodeRecord::peerAddress).orElse(""),
                 known.map(NodeRecord::kafkaAddress).orElse(""),
                 known.map(NodeRecord::zone).orElse(""),
-                admit.incarnation(),
+                incarnation,
                 admission,
                 state));
     }

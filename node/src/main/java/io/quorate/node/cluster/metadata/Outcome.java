@@ -15,6 +15,8 @@ public sealed interface Outcome {
 
     record MaintenanceChanged() implements Outcome {}
 
+    record Recovered() implements Outcome {}
+
     /** @param level the feature level after the change */
     record FeaturesOn(int level) implements Outcome {}
 

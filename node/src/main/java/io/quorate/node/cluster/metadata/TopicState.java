@@ -12,6 +12,7 @@ import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeSet;
@@ -146,6 +147,17 @@ public record TopicState(
             return new PartitionState(groupId, founders, List.copyOf(all), wanted, placement + 1, joiningSince);
         }
 
+        /** Goes on from one member. The wanted nodes stay, but all others get a tenure that no log has had. */
+        private PartitionState restart(NodeId source) {
+            int next = MemberId.tenure(source) + 1;
+            List<NodeId> wanted = replicas().stream()
+                    .map(node -> node.equals(MemberId.node(source)) ? source : MemberId.of(node, next))
+                    .toList();
+            List<NodeId> all = new ArrayList<>(wanted);
+            all.add(source);
+            return new PartitionState(groupId, founders, all, wanted, next, OptionalInt.of(next));
+        }
+
         /** Completes a move: only the target members remain holders. */
         PartitionState settle() {
             return new PartitionState(groupId, founders, target, target, placement, OptionalInt.empty());
@@ -180,6 +192,15 @@ public record TopicState(
         return IntStream.range(0, partitions.size())
                 .filter(number -> partitions.get(number).isOnlyOn(node))
                 .mapToObj(number -> name + "/" + number);
+    }
+
+    /** @param sources by group id: the only voter of each partition that a recovery has restarted */
+    TopicState restart(Map<Long, NodeId> sources) {
+        List<PartitionState> all = new ArrayList<>(partitions);
+        all.replaceAll(partition -> Optional.ofNullable(sources.get(partition.groupId()))
+                .map(partition::restart)
+                .orElse(partition));
+        return new TopicState(name, replicationFactor, settings, all, earlierPartitionCounts);
     }
 
     TopicState with(int partition, PartitionState changed) {

@@ -21,6 +21,7 @@ import io.quorate.node.protocol.rpc.forward.PeerChannels;
 import io.quorate.node.protocol.tls.CertifiedPeer;
 import io.quorate.node.protocol.tls.NodeTls;
 import io.quorate.node.seam.EventLoop;
+import io.quorate.node.seam.Life;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
 import io.quorate.raft.Prng;
@@ -120,10 +121,21 @@ public final class GrpcTransport implements Transport {
                 nodes.getOrDefault(self, ""),
                 diskId,
                 () -> requiredLevel,
-                Math.max(1, prng.nextLong() >>> 1));
+                Math.max(1, prng.nextLong() >>> 1),
+                () -> receiver == null ? Optional.empty() : receiver.life(),
+                this::onOtherLife);
         nodes.forEach((peer, address) -> {
             if (!peer.equals(self)) {
                 addLink(peer, address);
+            }
+        });
+    }
+
+    /** Tells the receiver in a separate task, like {@link #connectionChanged}. */
+    private void onOtherLife(NodeId peer, Life life) {
+        loop.execute(() -> {
+            if (!closed) {
+                receiver().onOtherLife(peer, life);
             }
         });
     }
@@ -277,7 +289,15 @@ public final class GrpcTransport implements Transport {
         }
         Optional<String> objection = handshake.objectionTo(hello, certified);
         if (objection.isPresent()) {
-            return new Admission.Refused(Status.FAILED_PRECONDITION.withDescription(objection.get()));
+            // This node may not dial the peer, which then learns of its life only from the answer.
+            boolean showsLife = hello.hasLife() && hello.getNodeId() > 0 && handshake.isInOtherLife(hello);
+            return new Admission.Refused(
+                    Status.FAILED_PRECONDITION.withDescription(objection.get()),
+                    showsLife
+                            ? Optional.of(PeerFrame.newBuilder()
+                                    .setHello(handshake.hello(new NodeId(hello.getNodeId())))
+                                    .build())
+                            : Optional.empty());
         }
         NodeId peer = new NodeId(hello.getNodeId());
         PeerLink link = links.get(peer);

@@ -3,7 +3,9 @@ package io.quorate.node.protocol.peer;
 
 import io.quorate.internal.v1.Lineage;
 import io.quorate.logstore.Stamp;
+import io.quorate.node.cluster.admission.LifeCodec;
 import io.quorate.node.protocol.peer.PeerCodec.MalformedMessageException;
+import io.quorate.node.seam.Life;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.PeerMessage.Origin;
 import java.util.ArrayList;
@@ -25,6 +27,9 @@ final class LineageCodec {
                             case COPY -> Lineage.Origin.ORIGIN_COPY;
                             case OUTDATED -> Lineage.Origin.ORIGIN_OUTDATED;
                         });
+        if (!lineage.life().equals(Life.FIRST)) {
+            frame.setLife(LifeCodec.encode(lineage.life()));
+        }
         lineage.now().ifPresent(stamp -> frame.setNow(encode(stamp)));
         lineage.earlier().forEach(stamp -> frame.addEarlier(encode(stamp)));
         return frame.build();
@@ -46,7 +51,10 @@ final class LineageCodec {
                     case ORIGIN_OUTDATED, UNRECOGNIZED -> Origin.OUTDATED;
                 };
         return new PeerMessage.Lineage(
-                frame.hasNow() ? Optional.of(decode(frame.getNow())) : Optional.empty(), earlier, origin);
+                frame.hasNow() ? Optional.of(decode(frame.getNow())) : Optional.empty(),
+                earlier,
+                origin,
+                LifeCodec.decode(frame.getLife()));
     }
 
     static io.quorate.internal.v1.Stamp encode(Stamp stamp) {

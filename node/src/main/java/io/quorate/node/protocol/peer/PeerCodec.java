@@ -7,9 +7,11 @@ import io.quorate.internal.v1.GroupMessage;
 import io.quorate.internal.v1.NodeStatus;
 import io.quorate.internal.v1.Standing;
 import io.quorate.internal.v1.VoteAnswer;
+import io.quorate.node.cluster.admission.LifeCodec;
 import io.quorate.node.protocol.rpc.PayloadBytes;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.ClockReading;
+import io.quorate.node.seam.Life;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.text.PlainName;
 import io.quorate.raft.log.EntryId;
@@ -290,6 +292,9 @@ public final class PeerCodec {
                         })
                 .setAdmission(standing.admission())
                 .setKnownIncarnation(standing.knownIncarnation());
+        if (!standing.life().equals(Life.FIRST)) {
+            frame.setLife(LifeCodec.encode(standing.life()));
+        }
         standing.seen().ifPresent(stamp -> frame.setSeen(LineageCodec.encode(stamp)));
         standing.members().forEach(node -> frame.addMembers(node.value()));
         standing.removed().forEach(node -> frame.addRemoved(node.value()));
@@ -314,7 +319,8 @@ public final class PeerCodec {
                 frame.getKnownIncarnation(),
                 frame.hasSeen() ? Optional.of(LineageCodec.decode(frame.getSeen())) : Optional.empty(),
                 nodes(frame.getMembersList()),
-                nodes(frame.getRemovedList()));
+                nodes(frame.getRemovedList()),
+                LifeCodec.decode(frame.getLife()));
     }
 
     private static List<NodeId> nodes(List<Integer> ids) throws MalformedMessageException {

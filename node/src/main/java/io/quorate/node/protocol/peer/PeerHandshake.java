@@ -2,16 +2,21 @@
 package io.quorate.node.protocol.peer;
 
 import io.quorate.internal.v1.Hello;
+import io.quorate.node.api.DirectoryAdvice;
+import io.quorate.node.cluster.admission.LifeCodec;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.seam.Life;
 import io.quorate.raft.log.NodeId;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.BiConsumer;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
- * Builds and checks the hello with which every stream begins. It rejects a node that belongs to another cluster, runs
+ * Builds and checks the hello with which every stream begins. It rejects a node that belongs to another cluster or life, runs
  * too old a release, or has dialed the wrong address. The reason names the values of both sides.
  *
  * @param clusterId this node's cluster
@@ -20,14 +25,24 @@ import java.util.function.LongSupplier;
  * @param diskId supplies this node's disk id whenever a stream is opened
  * @param requiredLevel supplies the feature level that a peer must know
  * @param process random number of this process, not 0
+ * @param life supplies this node's life; empty if it was never admitted
+ * @param onOtherLife called for each hello that is rejected for its life
  */
 record PeerHandshake(
-        String clusterId, NodeId self, String address, LongSupplier diskId, IntSupplier requiredLevel, long process) {
+        String clusterId,
+        NodeId self,
+        String address,
+        LongSupplier diskId,
+        IntSupplier requiredLevel,
+        long process,
+        Supplier<Optional<Life>> life,
+        BiConsumer<NodeId, Life> onOtherLife) {
     static final int PROTOCOL_VERSION = 1;
 
     Hello hello(NodeId to) {
-        return Hello.newBuilder()
-                .setProtocolVersion(PROTOCOL_VERSION)
+        Hello.Builder hello = Hello.newBuilder();
+        life.get().map(LifeCodec::encode).ifPresent(hello::setLife);
+        return hello.setProtocolVersion(PROTOCOL_VERSION)
                 .setClusterId(clusterId)
                 .setNodeId(self.value())
                 .setToNodeId(to.value())
@@ -69,12 +84,37 @@ record PeerHandshake(
         if (hello.getNodeId() <= 0 || hello.getNodeId() > MemberId.MAX_NODE) {
             return Optional.of("a node's id is 1 to " + MemberId.MAX_NODE + ", not " + name(hello.getNodeId()));
         }
+        if (isInOtherLife(hello)) {
+            return Optional.of(rejectLife(hello));
+        }
         if (hello.getOtherProcess() != 0) {
             return Optional.of("node " + name(hello.getNodeId())
                     + " is connected with another process that calls itself " + self + "; stop one of the two");
         }
         return tooOld(name(hello.getNodeId()), hello.getFeatureLevel(), requiredLevel.getAsInt())
                 .or(() -> tooOld(self.toString(), Feature.HIGHEST_LEVEL, hello.getRequiredLevel()));
+    }
+
+    /** A release without lives cannot take one over, so it is in the first life even on an empty disk. */
+    boolean isInOtherLife(Hello hello) {
+        boolean hasLife = hello.hasLife() || hello.getFeatureLevel() < Feature.LIVES.level();
+        return hasLife
+                && hello.getClusterId().equals(clusterId)
+                && life.get().filter(own -> own.id() != hello.getLife().getId()).isPresent();
+    }
+
+    /** A release without lives shows only this text to its operator, so the text has the cure. */
+    private String rejectLife(Hello hello) {
+        Life own = life.get().orElseThrow();
+        Life other = LifeCodec.decode(hello.getLife());
+        onOtherLife.accept(new NodeId(hello.getNodeId()), other);
+        int older = other.sinceMillis() < own.sinceMillis() ? hello.getNodeId() : self.value();
+        String cure = own.tentative() || other.tentative()
+                ? "; a restore needs `quorate node adopt` on every node"
+                : "; unless another machine is node " + older + " by now, "
+                        + DirectoryAdvice.startAnew(older, DirectoryAdvice.ITS_DIRECTORY);
+        return "the cluster was recovered or restored, and node " + older + " is from before that" + cure
+                + (hello.hasLife() ? "" : "; it also needs the release that node " + self.value() + " runs");
     }
 
     private static Optional<String> tooOld(String node, int known, int required) {

@@ -17,12 +17,14 @@ import io.quorate.node.api.InternalTopic;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.seam.FileRoom;
+import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.NodeId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
@@ -56,6 +58,8 @@ public final class GroupDirectories {
     private final OpenLogs openLogs;
     /** How many replicas the node holds or is opening. */
     private volatile int replicas;
+
+    private volatile long lowestTerm;
 
     /** @throws StorageException if the data directory cannot be read */
     public GroupDirectories(
@@ -104,6 +108,11 @@ public final class GroupDirectories {
         return journal;
     }
 
+    /** Raises the term of each log that is opened from now on to at least this one. Raft may skip terms at any time. */
+    public void startTermsAt(long term) {
+        lowestTerm = term;
+    }
+
     /** Closes the files of the logs that were not used since the last call. */
     void closeUnusedFiles() {
         openLogs.closeUnused();
@@ -133,6 +142,19 @@ public final class GroupDirectories {
         if (isBeingRemoved(disk, dataDirectory, groupId)) {
             remove(groupId);
         }
+        LogStore store = openAsItIs(groupId, limits);
+        if (store.hardState().term() >= lowestTerm) {
+            return store;
+        }
+        try (store) {
+            store.putHardState(new HardState(lowestTerm, Optional.empty()));
+            store.force();
+        }
+        // A replica starts from the state that the log had when it was opened.
+        return openAsItIs(groupId, limits);
+    }
+
+    private LogStore openAsItIs(long groupId, LogStoreConfig limits) {
         try {
             // The registry keeps its files, so that it works while connections use up all handles.
             return journal.openLog(
@@ -204,7 +226,7 @@ public final class GroupDirectories {
     }
 
     /** Whether the group has files or a part of the journal, and their removal has not begun. */
-    boolean hasLog(long groupId) {
+    public boolean hasLog(long groupId) {
         return (journal.knows(groupId) || exists(disk, dataDirectory, groupId))
                 && !isBeingRemoved(disk, dataDirectory, groupId);
     }

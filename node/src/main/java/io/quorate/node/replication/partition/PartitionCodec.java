@@ -5,6 +5,7 @@ import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.raft.log.Payload;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 
 /**
  * Encodes and decodes a partition's commands and snapshots. Integers are big-endian; docs/internals/formats.md has the
@@ -12,14 +13,19 @@ import java.nio.ByteBuffer;
  *
  * <pre>
  *   command   version 1 (1) | kind 1: trim (1) | low-water mark (8) | first index to keep (8)
+ *             version 1 (1) | kind 2: doubt (1) | first offset (8) | offset after the last (8)
  *   state     version 1 (1) | low-water mark (8) | first index to keep (8) | number of producers (4)
  *             then each producer, the one that appended least recently first:
  *             producer id (8) | epoch (4) | number of ranges (4) | ranges: first sequence, count, base offset (24 each)
+ *             version 2, only after a doubt: the same, and then the two offsets of the doubt (16)
  * </pre>
  */
 final class PartitionCodec {
     private static final byte VERSION = 1;
     private static final byte TRIM = 1;
+    private static final byte DOUBT = 2;
+    private static final byte VERSION_WITH_DOUBT = 2;
+    private static final int DOUBT_BYTES = 2 * Long.BYTES;
     private static final int TRIM_BYTES = 2 + 2 * Long.BYTES;
     private static final int STATE_BYTES = 1 + 2 * Long.BYTES + Integer.BYTES;
     private static final int PRODUCER_BYTES = Long.BYTES + 2 * Integer.BYTES;
@@ -37,6 +43,23 @@ final class PartitionCodec {
                 .array());
     }
 
+    static Payload encode(Doubt doubt) {
+        return Payload.wrap(ByteBuffer.allocate(2 + DOUBT_BYTES)
+                .put(VERSION)
+                .put(DOUBT)
+                .putLong(doubt.fromOffset())
+                .putLong(doubt.toOffset())
+                .array());
+    }
+
+    /** Empty for any other command. */
+    static Optional<Doubt> decodeDoubt(Payload payload) {
+        ByteBuffer bytes = bytesOf(payload);
+        return bytes.remaining() == 2 + DOUBT_BYTES && bytes.get() == VERSION && bytes.get() == DOUBT
+                ? Optional.of(new Doubt(bytes.getLong(), bytes.getLong()))
+                : Optional.empty();
+    }
+
     /** @throws UnreadableLogException if this release does not know the command */
     static Trim decodeTrim(Payload payload) {
         ByteBuffer bytes = bytesOf(payload);
@@ -48,10 +71,11 @@ final class PartitionCodec {
     }
 
     static Payload encode(Trim begin, ProducerTable.View producers) {
-        int[] size = {STATE_BYTES};
+        boolean hasDoubt = !producers.doubt().equals(Doubt.NONE);
+        int[] size = {STATE_BYTES + (hasDoubt ? DOUBT_BYTES : 0)};
         producers.forEach((id, epoch, ranges, count) -> size[0] += PRODUCER_BYTES + count * RANGE_BYTES);
         ByteBuffer bytes = ByteBuffer.allocate(size[0])
-                .put(VERSION)
+                .put(hasDoubt ? VERSION_WITH_DOUBT : VERSION)
                 .putLong(begin.lowWatermark())
                 .putLong(begin.keepFromIndex())
                 .putInt(producers.size());
@@ -61,6 +85,10 @@ final class PartitionCodec {
                 bytes.putLong(ranges[number]);
             }
         });
+        if (hasDoubt) {
+            bytes.putLong(producers.doubt().fromOffset())
+                    .putLong(producers.doubt().toOffset());
+        }
         return Payload.wrap(bytes.array());
     }
 
@@ -80,7 +108,8 @@ final class PartitionCodec {
     private static Trim read(Payload payload, ProducerTable producers) {
         ByteBuffer bytes = bytesOf(payload);
         try {
-            if (bytes.get() != VERSION) {
+            byte version = bytes.get();
+            if (version != VERSION && version != VERSION_WITH_DOUBT) {
                 throw new IllegalArgumentException("partition state that a newer release wrote");
             }
             Trim begin = new Trim(bytes.getLong(), bytes.getLong());
@@ -88,6 +117,9 @@ final class PartitionCodec {
                 long id = bytes.getLong();
                 int epoch = bytes.getInt();
                 producers.restore(id, epoch, ranges(bytes));
+            }
+            if (version == VERSION_WITH_DOUBT) {
+                producers.doubt(new Doubt(bytes.getLong(), bytes.getLong()));
             }
             if (bytes.hasRemaining()) {
                 throw new IllegalArgumentException(bytes.remaining() + " bytes too many in a partition's state");

@@ -82,8 +82,14 @@ public final class PartitionStateMachine implements StateMachine {
         return producers;
     }
 
+    private void trim(LogEntry command) {
+        Trim trim = PartitionCodec.decodeTrim(command.payload());
+        lowWatermark = Math.max(lowWatermark, Math.min(trim.lowWatermark(), nextOffset));
+        keepFromIndex = Math.max(keepFromIndex, Math.min(trim.keepFromIndex(), command.index()));
+    }
+
     /**
-     * Applies a batch or a trim.
+     * Applies a batch or a command.
      *
      * @throws IllegalStateException if the entry starts at the wrong offset, through a bug or undetected damage
      * @throws UnreadableLogException if this release does not know the command or the type of the entry
@@ -102,9 +108,7 @@ public final class PartitionStateMachine implements StateMachine {
             producers.append(BatchHeader.read(batch.array(), batch.arrayOffset()), entry.baseOffset());
             nextOffset = entry.nextOffset();
         } else if (entry.type() == EntryType.COMMAND) {
-            Trim trim = PartitionCodec.decodeTrim(entry.payload());
-            lowWatermark = Math.max(lowWatermark, Math.min(trim.lowWatermark(), nextOffset));
-            keepFromIndex = Math.max(keepFromIndex, Math.min(trim.keepFromIndex(), entry.index()));
+            PartitionCodec.decodeDoubt(entry.payload()).ifPresentOrElse(producers::doubt, () -> trim(entry));
         } else if (entry.type() != EntryType.NO_OP && entry.type() != EntryType.MEMBERSHIP) {
             throw new UnreadableLogException(name + ": entry " + entry.id() + " is a " + entry.type()
                     + ", which this release does not know in a partition's log; a newer one wrote it");

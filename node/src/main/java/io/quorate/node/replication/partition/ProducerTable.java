@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The table keeps sequences of 64 bits. It widens the 31 bits of a batch of version 2, so a batch is recognised in
  * either version.
  *
+ * <p>A recovery may keep batches that were never committed. Their producer may have been told so, and may have given
+ * their sequences to other records. So a batch in the <i>doubted</i> offsets is not taken for the original of a retry.
+ *
  * <p>Only a {@link View} is thread-safe. Taking one visits the producers but not their ranges (10,000 in 0.1 ms). A
  * producer that is in a view is copied before its next change.
  */
@@ -109,6 +112,7 @@ public final class ProducerTable {
     private @Nullable Producer latest;
 
     private int views;
+    private Doubt doubt = Doubt.NONE;
 
     public ProducerTable() {
         this(MAX_PRODUCERS, MAX_RANGES_PER_PRODUCER);
@@ -130,8 +134,15 @@ public final class ProducerTable {
     static final class View {
         private final Producer[] producers;
 
-        private View(Producer[] producers) {
+        private final Doubt doubt;
+
+        private View(Producer[] producers, Doubt doubt) {
             this.producers = producers;
+            this.doubt = doubt;
+        }
+
+        Doubt doubt() {
+            return doubt;
         }
 
         int size() {
@@ -147,7 +158,12 @@ public final class ProducerTable {
 
     View view() {
         views++;
-        return new View(producers.values().toArray(new Producer[0]));
+        return new View(producers.values().toArray(new Producer[0]), doubt);
+    }
+
+    /** Adds to the doubted offsets. */
+    void doubt(Doubt more) {
+        doubt = doubt.and(more);
     }
 
     /**
@@ -181,6 +197,7 @@ public final class ProducerTable {
 
     void clear() {
         producers.clear();
+        doubt = Doubt.NONE;
         latest = null;
     }
 
@@ -221,9 +238,13 @@ public final class ProducerTable {
         for (int range = producer.size - 1; range >= 0; range--) {
             if (first >= producer.first(range)) {
                 // A batch has contiguous offsets. So a batch that spans two ranges cannot be a duplicate.
-                return end <= producer.end(range)
-                        ? new ProducerVerdict.Duplicate(producer.baseOffset(range) + first - producer.first(range))
-                        : new ProducerVerdict.OutOfSequence(expected);
+                if (end > producer.end(range)) {
+                    return new ProducerVerdict.OutOfSequence(expected);
+                }
+                long baseOffset = producer.baseOffset(range) + first - producer.first(range);
+                return doubt.touches(baseOffset, header.recordCount())
+                        ? new ProducerVerdict.UnknownProducer()
+                        : new ProducerVerdict.Duplicate(baseOffset);
             }
         }
         throw new IllegalStateException("sequence " + first + " is inside the window, but in none of its ranges");

@@ -17,7 +17,7 @@ public sealed interface ProducerVerdict {
     /** The batch is neither the next one nor a duplicate. The next sequence is {@code expected}. */
     record OutOfSequence(long expected) implements ProducerVerdict {}
 
-    /** The producer is unknown, and the partition may have forgotten its earlier batches. */
+    /** The producer is unknown, and the partition may have forgotten its earlier batches, or doubts them. */
     record UnknownProducer() implements ProducerVerdict {}
 
     /** The producer has already appended with the newer {@code epoch}. */

@@ -76,6 +76,10 @@ class MetadataStateMachineTest {
                 new Change.DrainNode(new ClusterChange.DrainNode(2, true), 5),
                 new Change.RestartStep(restartStep(1, ClusterChange.RestartStep.Action.PAUSE), 5),
                 new Change.SettlePartition(1, 3),
+                new Change.Recover(
+                        1_000_007,
+                        List.of(new Change.Recover.Member(new NodeId(2), 1, -7)),
+                        List.of(new Change.Recover.Restart(1, new NodeId(0x30002)))),
                 new Change.AlterSettings(Map.of("num.partitions", "6", "later", "")),
                 new Change.RaiseFeatureLevel(Feature.HIGHEST_LEVEL),
                 new Change.CreateTopic(

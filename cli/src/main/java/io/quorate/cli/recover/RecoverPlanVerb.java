@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.recover;
+
+import io.quorate.cli.base.CliContext;
+import io.quorate.node.cluster.recovery.Plan;
+import io.quorate.node.cluster.recovery.Recovery;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "plan",
+        header = "Print a plan from the reports of all survivors.",
+        description = "It says of the registry and of each partition what may be lost. It changes nothing.")
+final class RecoverPlanVerb extends RecoveryStep {
+    @Parameters(paramLabel = "REPORT", arity = "1..*", description = "Files with reports; - is standard input.")
+    private List<Path> reports = new ArrayList<>();
+
+    @Option(
+            names = "--gone",
+            paramLabel = "NODE",
+            split = ",",
+            description = "The nodes whose disks are lost for good, such as 2,3.")
+    private List<Integer> gone = new ArrayList<>();
+
+    RecoverPlanVerb(CliContext context) {
+        super(context);
+    }
+
+    @Override
+    void run() throws IOException {
+        Plan plan = Recovery.plan(
+                read(reports), new TreeSet<>(gone), new SecureRandom().nextLong(), System.currentTimeMillis());
+        print(plan.describe(), plan.line());
+    }
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.recover;
+
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.Verb;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+@Command(
+        name = "recover",
+        header = "Go on after most nodes have lost their disks for good.",
+        description = "Stop the survivors, inspect each, make one plan from all reports, and apply it to each.",
+        synopsisSubcommandLabel = "VERB")
+public final class RecoverVerb extends Verb {
+    private RecoverVerb(CliContext context) {
+        super(context);
+    }
+
+    public static CommandLine create(CliContext context) {
+        return new CommandLine(new RecoverVerb(context))
+                .addSubcommand(new RecoverInspectVerb(context))
+                .addSubcommand(new RecoverPlanVerb(context))
+                .addSubcommand(new RecoverApplyVerb(context));
+    }
+
+    @Override
+    public Integer call() {
+        throw CliException.usage("no verb given", "begin with quorate recover inspect DIR on each stopped survivor");
+    }
+}

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.recover;
+
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.base.Verb;
+import io.quorate.cli.output.TextBytes;
+import io.quorate.logstore.StorageException;
+import io.quorate.node.cluster.recovery.Recovery;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.wire.text.FileKind;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** A step of a recovery. Its input and output are text, so they pass through pipes where no file can be written. */
+abstract class RecoveryStep extends Verb {
+    static final Path STANDARD_INPUT = Path.of("-");
+
+    RecoveryStep(CliContext context) {
+        super(context);
+    }
+
+    abstract void run() throws IOException;
+
+    @Override
+    public final Integer call() {
+        try {
+            run();
+            return ExitCode.OK;
+        } catch (RecoveryRefusedException e) {
+            throw new CliException(
+                    ExitCode.PRECONDITION,
+                    "CHANGE_REFUSED",
+                    TextBytes.printable(String.valueOf(e.getMessage())),
+                    e.cure(),
+                    e);
+        } catch (StorageException e) {
+            throw new CliException(
+                    ExitCode.PRECONDITION,
+                    "DATA_DIRECTORY",
+                    e.getMessage(),
+                    "the node must be stopped, and its disk must work and have room; then repeat the command",
+                    e);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** @param work returns empty if the path is no data directory */
+    final <T> T onDirectory(Path directory, Function<Path, Optional<T>> work) {
+        Path path =
+                context.workingDirectory().resolve(directory).toAbsolutePath().normalize();
+        return (FileKind.isDirectory(path) ? work.apply(path) : Optional.<T>empty())
+                .orElseThrow(() -> new CliException(
+                        ExitCode.NOT_FOUND,
+                        "NO_DATA",
+                        path + " is not a node's data directory",
+                        "data.dir of the node's configuration names it",
+                        null));
+    }
+
+    /** Joins the texts of the files. */
+    final String read(List<Path> files) throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (Path file : files) {
+            int room = Math.max(0, Recovery.MAX_TEXT_BYTES - text.length());
+            byte[] bytes = read(file, room + 1);
+            if (bytes.length > room) {
+                throw CliException.usage(
+                        "the input has more than " + Recovery.MAX_TEXT_BYTES + " bytes, which no reports or plans have",
+                        "give only the output of the step before");
+            }
+            text.append(new String(bytes, StandardCharsets.ISO_8859_1)).append('\n');
+        }
+        return text.toString();
+    }
+
+    private byte[] read(Path file, int maxBytes) throws IOException {
+        if (file.equals(STANDARD_INPUT)) {
+            return terminal().in().readNBytes(maxBytes);
+        }
+        try (InputStream in = Files.newInputStream(context.workingDirectory().resolve(file))) {
+            return in.readNBytes(maxBytes);
+        }
+    }
+
+    /** Prints a report or a plan. If that goes into a file, the operator sees its readable part too. */
+    final void print(List<String> readable, String line) {
+        readable.stream().map(TextBytes::printable).forEach(terminal()::println);
+        terminal().println(line);
+        if (!terminal().outIsTty()) {
+            readable.stream().map(TextBytes::printable).forEach(terminal()::error);
+        }
+    }
+}

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node;
+
+import io.quorate.logstore.DataDirectory;
+import io.quorate.node.NodeRuntime.Seams;
+import io.quorate.node.cluster.admission.Admission;
+import io.quorate.node.cluster.admission.Candidacy;
+import io.quorate.node.cluster.admission.KnownPeers;
+import io.quorate.node.cluster.admission.KnownPeersFile;
+import io.quorate.node.cluster.admission.OwnStamps;
+import io.quorate.node.cluster.admission.PeerRecords;
+import io.quorate.node.cluster.admission.Recognition;
+import io.quorate.node.cluster.admission.SecondCluster;
+import io.quorate.node.cluster.admission.Superseded;
+import io.quorate.node.cluster.security.SecuritySetup;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.hosting.GroupDirectories;
+import io.quorate.raft.log.NodeId;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Chooses how a node asks for its admission, by what its data directory holds. Event loop only. */
+final class Candidacies {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeRuntime.class);
+
+    private final NodeSettings settings;
+    private final Seams seams;
+    private final DataDirectory directory;
+    private final FounderWatch founder;
+    private final Supplier<PeerRecords> records;
+
+    /** @param records supplies the records, which are created from {@link #readKnownPeers} */
+    Candidacies(
+            NodeSettings settings,
+            Seams seams,
+            DataDirectory directory,
+            FounderWatch founder,
+            Supplier<PeerRecords> records) {
+        this.settings = settings;
+        this.seams = seams;
+        this.directory = directory;
+        this.founder = founder;
+        this.records = records;
+    }
+
+    /** Blocks. */
+    KnownPeers readKnownPeers(KnownPeersFile file, SecuritySetup setup) {
+        return file.read().orElseGet(() -> initialKnownPeers(file, setup));
+    }
+
+    /**
+     * Handles a directory without the file of known peers. A new node is a founder if it is the only node and no other
+     * machine can reach it. Otherwise it must hear from its peers, or listen for them.
+     */
+    private KnownPeers initialKnownPeers(KnownPeersFile file, SecuritySetup setup) {
+        if (GroupDirectories.exists(seams.disk(), directory, GroupName.METADATA.groupId())) {
+            file.checkNotNeeded(settings.nodeId(), newAdmission().isAlone());
+            LOG.warn("the file of known peers was missing, and is made again for a node without peers; check the disk");
+        } else {
+            if (!newAdmission().isAlone() || setup.ports().get().beyondLoopback()) {
+                return KnownPeers.EMPTY;
+            }
+            founder.onFounded();
+        }
+        KnownPeers first = new KnownPeers(OptionalInt.of(0), configuredNodes(), new TreeMap<>());
+        file.write(first);
+        return first;
+    }
+
+    List<NodeId> configuredNodes() {
+        return List.copyOf(settings.peerAddresses().keySet());
+    }
+
+    Candidacy first(OwnStamps stamps, Contacts contacts) {
+        KnownPeers known = records.get().durable();
+        Optional<SecondCluster> second = founder.recorded(known);
+        if (second.isPresent()) {
+            return second.get();
+        }
+        return known.admission().isPresent() ? newRecognition(stamps, contacts) : newAdmission();
+    }
+
+    private Admission newAdmission() {
+        return new Admission(
+                settings.nodeId(), settings.joins(), configuredNodes(), directory.incarnation(), () -> records.get()
+                        .met());
+    }
+
+    Recognition newRecognition(OwnStamps stamps, Contacts contacts) {
+        KnownPeers known = records.get().durable();
+        return new Recognition(
+                settings.nodeId(),
+                directory.incarnation(),
+                new Admission.Admitted(known.admission().getAsInt(), known.founders()),
+                stamps,
+                seams.dataDirectory().toString(),
+                contacts.others());
+    }
+
+    Superseded superseded(NodeId by) {
+        return new Superseded(settings.nodeId(), seams.dataDirectory().toString(), by);
+    }
+}

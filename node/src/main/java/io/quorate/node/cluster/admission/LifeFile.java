@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.admission;
+
+import io.quorate.internal.v1.StoredLife;
+import io.quorate.logstore.CorruptLogException;
+import io.quorate.logstore.StorageException;
+import io.quorate.logstore.io.Disk;
+import io.quorate.node.api.DirectoryAdvice;
+import java.nio.file.Path;
+
+/** Stores the {@link Life} of a data directory. A directory in the cluster's first life needs no file. Blocks. */
+public final class LifeFile {
+    private static final String NAME = "LIFE";
+    private static final long MAGIC = 0x5152544C4946450AL;
+    private static final int MAX_BODY_BYTES = 64 << 10;
+
+    private final CheckedFile file;
+
+    public LifeFile(Disk disk, Path directory) {
+        file = new CheckedFile(
+                disk,
+                directory.resolve(NAME),
+                MAGIC,
+                MAX_BODY_BYTES,
+                path -> new CorruptLogException(
+                        path,
+                        0,
+                        0,
+                        "the file with the cluster's life is damaged; " + DirectoryAdvice.withOrWithoutPeers()));
+    }
+
+    /** @throws StorageException if the file is damaged or cannot be read */
+    public StoredLife read() {
+        return file.read(StoredLife::parseFrom).orElse(StoredLife.getDefaultInstance());
+    }
+
+    public void write(StoredLife life) {
+        file.replace(life.toByteArray());
+    }
+}

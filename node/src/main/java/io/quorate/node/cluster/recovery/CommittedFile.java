@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.recovery;
+
+import io.quorate.internal.v1.CommittedOffsets;
+import io.quorate.logstore.CorruptLogException;
+import io.quorate.logstore.io.Disk;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.cluster.admission.CheckedFile;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Notes at a clean stop how far each partition was committed. No log shows that: its last entries may come from a leader
+ * that was replaced. Only a recovery reads the file, to name a higher safe offset than that of a snapshot. Blocks.
+ */
+public final class CommittedFile {
+    private static final long MAGIC = 0x515254434F4D4D0AL;
+    private static final int MAX_BODY_BYTES = 4 << 20;
+
+    private final CheckedFile file;
+
+    public CommittedFile(Disk disk, Path directory) {
+        file = new CheckedFile(
+                disk,
+                directory.resolve("COMMITTED"),
+                MAGIC,
+                MAX_BODY_BYTES,
+                path -> new CorruptLogException(path, "damaged"));
+    }
+
+    /** @throws StorageException if the disk fails or is full */
+    public void note(ClusterView view) {
+        Map<Long, Long> before = read();
+        // Without a leader the node may not know all its partitions.
+        Map<Long, Long> offsets = new TreeMap<>(view.metadata().leaderId() == 0 ? before : Map.of());
+        for (ClusterView.GroupView group : view.localGroups()) {
+            long offset = Math.max(group.highWatermark(), before.getOrDefault(group.groupId(), 0L));
+            if (offset > 0) {
+                offsets.put(group.groupId(), offset);
+            }
+        }
+        if (!offsets.equals(before)) {
+            file.replace(
+                    CommittedOffsets.newBuilder().putAllOffsets(offsets).build().toByteArray());
+        }
+    }
+
+    /** By group id. A damaged file proves nothing, like a missing one. */
+    Map<Long, Long> read() {
+        try {
+            return file.read(CommittedOffsets::parseFrom)
+                    .map(CommittedOffsets::getOffsetsMap)
+                    .orElse(Map.of());
+        } catch (CorruptLogException damaged) {
+            return Map.of();
+        }
+    }
+
+    /** In a new life, other records may get these offsets. */
+    void delete() {
+        file.delete();
+    }
+}

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.recovery;
+
+import io.quorate.internal.v1.SurveyedLog;
+import io.quorate.internal.v1.SurveyedPartition;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.raft.Membership;
+import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.Payload;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** The logs that the survivors have of one group, and what follows from them. */
+final class Copies {
+    /** Raft's order of logs. Among equals, an intact one wins. */
+    private static final Comparator<Copy> NEWER = Comparator.comparingLong(
+                    (Copy copy) -> copy.log().getLastTerm())
+            .thenComparingLong(copy -> copy.log().getLastIndex())
+            .thenComparing(Copy::isIntact);
+
+    /** @param trusted whether the directory has all that its node has acknowledged */
+    record Copy(NodeId node, SurveyedLog log, boolean trusted) {
+        boolean isIntact() {
+            return log.getDamage().isEmpty();
+        }
+
+        boolean isOf(NodeId member) {
+            return trusted
+                    && log.hasTenure()
+                    && MemberId.of(node, log.getTenure()).equals(member);
+        }
+    }
+
+    private final List<Copy> all;
+    private final List<Integer> founders;
+
+    /** @param founders the members before the first change; empty if they are not known */
+    Copies(List<Copy> all, List<Integer> founders) {
+        this.all = all.stream().filter(copy -> !copy.log().getUnusable()).toList();
+        this.founders = founders;
+    }
+
+    /**
+     * Whether the newest intact log has every committed entry. It does if each majority of its voters includes a
+     * survivor with an intact log. One of those has any committed entry, and so has every newer log (paper §5.4).
+     */
+    boolean isComplete() {
+        return members()
+                .filter(members ->
+                        members.electorates().stream().allMatch(voters -> 2 * intactAmong(voters) >= voters.size()))
+                .isPresent();
+    }
+
+    /** Whether the group can elect a leader as it is, and its logs agree with the registry. */
+    boolean canGoOn(SurveyedPartition partition, Set<NodeId> survivors) {
+        List<NodeId> target =
+                partition.getTargetList().stream().map(NodeId::new).toList();
+        return partition.getSettled()
+                && members()
+                        .filter(members -> members.equals(new Membership(target, members.version())))
+                        .isPresent()
+                && 2 * intactAmong(target) > target.size()
+                && highestTenure() <= partition.getPlacement()
+                && all.stream().allMatch(copy -> target.stream().anyMatch(copy::isOf))
+                && target.stream()
+                        .filter(member -> survivors.contains(MemberId.node(member)))
+                        .allMatch(member -> all.stream().anyMatch(copy -> copy.isOf(member)));
+    }
+
+    /** The log to go on from. A damaged one competes with its entries before the damage. Empty if all logs are. */
+    Optional<Copy> best() {
+        return isComplete()
+                ? newestIntact()
+                : all.stream()
+                        .filter(copy -> copy.log().getLastIndex() > 0 || !copy.isIntact())
+                        .max(NEWER);
+    }
+
+    /** The highest offset that any survivor knows to be committed. */
+    long committedOffset() {
+        return all.stream()
+                .mapToLong(copy -> copy.log().getCommittedOffset())
+                .max()
+                .orElse(0);
+    }
+
+    int highestTenure() {
+        return all.stream()
+                .mapToInt(copy -> copy.log().getHighestTenure())
+                .max()
+                .orElse(0);
+    }
+
+    private Optional<Copy> newestIntact() {
+        return all.stream().filter(Copy::isIntact).max(NEWER);
+    }
+
+    private Optional<Membership> members() {
+        return newestIntact().map(copy -> copy.log().getMembership()).flatMap(encoded -> {
+            if (!encoded.isEmpty()) {
+                return Membership.decode(Payload.wrap(encoded.toByteArray()));
+            }
+            return founders.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(
+                            new Membership(founders.stream().map(NodeId::new).toList()));
+        });
+    }
+
+    private long intactAmong(List<NodeId> voters) {
+        return voters.stream()
+                .filter(voter -> all.stream().anyMatch(copy -> copy.isIntact() && copy.isOf(voter)))
+                .count();
+    }
+}

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.recovery;
+
+import io.quorate.internal.v1.PlannedGroup;
+import io.quorate.internal.v1.PlannedSurvivor;
+import io.quorate.internal.v1.RecoveryPlan;
+import io.quorate.internal.v1.SurveyedPeer;
+import io.quorate.node.api.InternalTopic;
+import io.quorate.node.replication.group.GroupName;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** A plan of a recovery, as an operator sees it. */
+public final class Plan {
+    /** How much of a group's acknowledged history the survivors have. */
+    public enum Verdict {
+        COMPLETE,
+        MAY_LACK,
+        NO_COPY
+    }
+
+    /**
+     * The fate of the registry or of a partition.
+     *
+     * @param safeOffset every acknowledged record before this offset is kept, unless it was trimmed
+     * @param nextOffset the offset after the intact records that are kept
+     */
+    public record Group(GroupName name, Verdict verdict, long safeOffset, long nextOffset) {}
+
+    private final RecoveryPlan message;
+
+    Plan(RecoveryPlan message) {
+        this.message = message;
+    }
+
+    /** @throws RecoveryRefusedException unless the text has exactly one intact plan */
+    public static Plan parse(String text) {
+        List<RecoveryPlan> found = Document.PLAN.allIn(text, RecoveryPlan::parseFrom);
+        if (found.size() > 1) {
+            throw new RecoveryRefusedException(
+                    "the input has " + found.size() + " plans", "apply the same single plan to all survivors");
+        }
+        return new Plan(found.get(0));
+    }
+
+    RecoveryPlan message() {
+        return message;
+    }
+
+    /** The line that {@link #parse} reads. */
+    public String line() {
+        return Document.PLAN.line(message.toByteArray());
+    }
+
+    /** The registry, and then all partitions. */
+    public List<Group> groups() {
+        return message.getGroupsList().stream().map(Plan::groupOf).toList();
+    }
+
+    private static Group groupOf(PlannedGroup group) {
+        Verdict verdict =
+                switch (group.getVerdict()) {
+                    case VERDICT_COMPLETE -> Verdict.COMPLETE;
+                    case VERDICT_NO_COPY -> Verdict.NO_COPY;
+                    case VERDICT_MAY_LACK, VERDICT_UNSPECIFIED, UNRECOGNIZED -> Verdict.MAY_LACK;
+                };
+        return new Group(
+                new GroupName(group.getGroupId(), group.getTopic(), group.getPartition()),
+                verdict,
+                group.getSafeOffset(),
+                group.getNextOffset());
+    }
+
+    /** A line for each group, and then the warnings. */
+    public List<String> describe() {
+        List<String> lines = new ArrayList<>();
+        lines.add("cluster '" + message.getClusterId() + "' goes on with nodes "
+                + ids(message.getSurvivorsList().stream().map(PlannedSurvivor::getNode)) + ", without nodes "
+                + ids(message.getGoneList().stream()));
+        message.getGroupsList().forEach(group -> lines.add(nameOf(group) + ": " + fateOf(group)));
+        for (PlannedSurvivor survivor : message.getSurvivorsList()) {
+            if (survivor.getSetAsideCount() > 0) {
+                lines.add("node " + survivor.getNode().getNode().getNodeId() + " moves the logs of groups "
+                        + survivor.getSetAsideList() + " to set-aside, and needs room for new copies beside them");
+            }
+        }
+        if (groupOf(message.getGroups(0)).verdict() != Verdict.COMPLETE) {
+            lines.add("warning: the latest topics may be missing, and deleted ones may be back");
+            lines.add(
+                    message.getHasUsers()
+                            ? "warning: revoked rights, tokens and passwords may be back: revoke them again"
+                            : "warning: this registry has no users; if the cluster was secured lately, it is open again");
+        }
+        if (groups().stream().skip(1).anyMatch(group -> group.verdict() != Verdict.COMPLETE)) {
+            lines.add("warning: new records get the offsets of lost ones, and consumer groups may read records again");
+        }
+        if (message.getGoneCount() > 0) {
+            lines.add("warning: nodes that are gone must not start on their old directories: until they reach a"
+                    + " survivor, they can serve as the old cluster");
+        }
+        return lines;
+    }
+
+    private static List<Integer> ids(Stream<SurveyedPeer> nodes) {
+        return nodes.map(node -> node.getNode().getNodeId()).toList();
+    }
+
+    private static String nameOf(PlannedGroup group) {
+        if (group.getGroupId() == Survey.REGISTRY) {
+            return "registry";
+        }
+        String name = groupOf(group).name().label();
+        if (InternalTopic.named(group.getTopic()).isEmpty()) {
+            return name;
+        }
+        return name + (InternalTopic.holdsRecords(group.getTopic()) ? " (audit log)" : " (offsets of consumer groups)");
+    }
+
+    private static String fateOf(PlannedGroup group) {
+        return switch (groupOf(group).verdict()) {
+            case COMPLETE -> "complete";
+            case NO_COPY -> "no copy; it starts empty";
+            case MAY_LACK ->
+                lackOf(group)
+                        + (group.getDamaged()
+                                ? "; the best log is damaged, and empty entries replace the damaged ones"
+                                : "");
+        };
+    }
+
+    private static String lackOf(PlannedGroup group) {
+        if (group.getGroupId() == Survey.REGISTRY || !InternalTopic.holdsRecords(group.getTopic())) {
+            return "may lack the latest changes";
+        }
+        return "may lack records from offset " + group.getSafeOffset()
+                + (group.getNextOffset() > group.getSafeOffset()
+                        ? "; it keeps offsets " + group.getSafeOffset() + " to " + (group.getNextOffset() - 1)
+                                + ", which are not known to be committed"
+                        : "");
+    }
+}

@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.recovery;
+
+import io.quorate.internal.v1.MemberDisk;
+import io.quorate.internal.v1.PlannedGroup;
+import io.quorate.internal.v1.PlannedGroup.Verdict;
+import io.quorate.internal.v1.RecoveryPlan;
+import io.quorate.internal.v1.SurveyedLog;
+import io.quorate.internal.v1.SurveyedPartition;
+import io.quorate.internal.v1.SurveyedPeer;
+import io.quorate.internal.v1.SurveyedRegistry;
+import io.quorate.internal.v1.SurvivorReport;
+import io.quorate.node.api.Breaks;
+import io.quorate.node.cluster.admission.LifeCodec;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.seam.Life;
+import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * Decides from the survivors' reports how each group goes on.
+ *
+ * <p>A partition that has kept its majority goes on as it is. Any other group, and always the registry, is <i>restarted</i>:
+ * the node with the best log becomes its only voter. All other replicas are new members and copy that log, like nodes
+ * that have lost their disks. So no old vote, membership or entry of another log can compete with it.
+ */
+final class Planner {
+    private final Survivors survivors;
+    private final Copies registryCopies;
+    private final NodeId registrySource;
+    private final SurveyedRegistry registry;
+    private final SortedMap<Long, PlannedGroup> groups = new TreeMap<>();
+
+    /** @throws RecoveryRefusedException if no plan can be made from the reports */
+    Planner(List<SurvivorReport> reports) {
+        survivors = new Survivors(reports);
+        List<Integer> founders = reports.stream()
+                .map(report -> report.getRegistry().getFoundersList())
+                .filter(known -> !known.isEmpty())
+                .findFirst()
+                .orElse(List.of());
+        registryCopies = new Copies(survivors.copiesOf(Survey.REGISTRY), founders);
+        registrySource = registryCopies
+                .best()
+                .filter(copy -> copy.log().getLastIndex() > 0)
+                .orElseThrow(() -> new RecoveryRefusedException(
+                        "no survivor has an intact registry, so the topics of their logs are unknown",
+                        "restore a backup, or save the records with `quorate log dump DIR --group ID --records`"))
+                .node();
+        registry =
+                Objects.requireNonNull(survivors.reports().get(registrySource)).getRegistry();
+    }
+
+    /** @param lifeId a random number, not 0 */
+    RecoveryPlan plan(Set<Integer> gone, long lifeId, long nowMillis) {
+        checkAllAreNamed(gone);
+        RecoveryPlan.Builder plan = RecoveryPlan.newBuilder()
+                .setClusterId(survivors.reports().values().iterator().next().getClusterId())
+                .setLife(LifeCodec.encode(nextLife(lifeId, nowMillis)))
+                .setHasUsers(registry.getHasUsers())
+                .addGroups(PlannedGroup.newBuilder()
+                        .setVerdict(registryCopies.isComplete() ? Verdict.VERDICT_COMPLETE : Verdict.VERDICT_MAY_LACK)
+                        .setSourceNodeId(registrySource.value())
+                        .setTenure(nextAdmission(registrySource.value())));
+        registry.getPartitionsList().forEach(partition -> plan.addGroups(decide(partition)));
+        plan.getGroupsList().forEach(group -> groups.put(group.getGroupId(), group));
+        survivors.reports().forEach((node, report) -> plan.addSurvivorsBuilder()
+                .setNode(member(node.value(), report.getNode().getDiskId()))
+                .setDigest(Survey.digest(report))
+                .addAllSetAside(report.getLogsList().stream()
+                        .map(SurveyedLog::getGroupId)
+                        .filter(groupId -> !isKept(groupId, node))
+                        .toList()));
+        // No disk has the id of the life. So a node that is gone can come back only by a readmission.
+        new TreeSet<>(gone).forEach(node -> plan.addGone(member(node, lifeId)));
+        return plan.build();
+    }
+
+    /** A survivor that was forgotten may have records that the plan would give up. */
+    private void checkAllAreNamed(Set<Integer> gone) {
+        TreeSet<Integer> members = new TreeSet<>(registry.getFoundersList());
+        registry.getPartitionsList().forEach(partition -> partition
+                .getTargetList()
+                .forEach(member -> members.add(MemberId.node(new NodeId(member)).value())));
+        survivors
+                .peers()
+                .filter(peer -> !peer.getRemoved() && peer.getNode().getDiskId() != 0)
+                .forEach(peer -> members.add(peer.getNode().getNodeId()));
+        registry.getNodesList().stream()
+                .filter(SurveyedPeer::getRemoved)
+                .filter(node -> node.getNode().getAdmission()
+                        >= nextAdmission(node.getNode().getNodeId()) - 1)
+                .forEach(node -> members.remove(node.getNode().getNodeId()));
+        for (int node : gone) {
+            if (survivors.reports().keySet().stream().anyMatch(survivor -> survivor.value() == node)) {
+                throw new RecoveryRefusedException(
+                        "node " + node + " has a report, but --gone names it",
+                        "take it out of --gone, or leave its report out");
+            }
+            if (!members.contains(node)) {
+                throw new RecoveryRefusedException(
+                        "--gone names node " + node + ", but the survivors know only the nodes " + members,
+                        "take it out of --gone");
+            }
+        }
+        members.removeAll(gone);
+        survivors.reports().keySet().forEach(node -> members.remove(node.value()));
+        if (!members.isEmpty()) {
+            throw new RecoveryRefusedException(
+                    "nodes " + members + " have no report, and --gone does not name them",
+                    "add the report of each node that still has its disk; name only the others in --gone");
+        }
+    }
+
+    private Life nextLife(long id, long nowMillis) {
+        Life before = survivors.life();
+        long term = survivors.logs().mapToLong(SurveyedLog::getTerm).reduce(before.generation(), Math::max);
+        long groupId = survivors
+                .logs()
+                .mapToLong(SurveyedLog::getGroupId)
+                .reduce(Math.max(before.groupId(), registry.getNextGroupId()), Math::max);
+        List<Long> disks = new ArrayList<>(before.formerDisks());
+        survivors.peers().forEach(peer -> disks.add(peer.getNode().getDiskId()));
+        return new Life(
+                id,
+                Math.max(nowMillis, before.sinceMillis() + 1),
+                term + Breaks.JUMP,
+                groupId + Breaks.JUMP,
+                disks,
+                false);
+    }
+
+    private PlannedGroup decide(SurveyedPartition partition) {
+        Copies copies = new Copies(survivors.copiesOf(partition.getGroupId()), partition.getFoundersList());
+        PlannedGroup.Builder group = PlannedGroup.newBuilder()
+                .setGroupId(partition.getGroupId())
+                .setTopic(partition.getTopic())
+                .setPartition(partition.getPartition());
+        Optional<Copies.Copy> best = copies.best();
+        best.ifPresent(copy -> group.setNextOffset(copy.log().getNextOffset()).setDamaged(!copy.isIntact()));
+        if (copies.isComplete()) {
+            group.setVerdict(Verdict.VERDICT_COMPLETE).setSafeOffset(group.getNextOffset());
+        } else if (best.isPresent()) {
+            // The other life may have committed other records.
+            long committed = survivors.areInTwoLives() ? 0 : copies.committedOffset();
+            group.setVerdict(Verdict.VERDICT_MAY_LACK).setSafeOffset(Math.min(committed, group.getNextOffset()));
+        } else {
+            group.setVerdict(Verdict.VERDICT_NO_COPY);
+        }
+        if (!copies.canGoOn(partition, survivors.reports().keySet())) {
+            int tenure = Math.max(partition.getPlacement(), copies.highestTenure()) + 1;
+            group.setSourceNodeId(best.map(Copies.Copy::node)
+                            .orElseGet(() -> homeOfEmpty(partition))
+                            .value())
+                    .setTenure(checked(tenure, partition.getTopic() + "/" + partition.getPartition()));
+        }
+        return group.build();
+    }
+
+    /** Prefers a node that is to hold the partition anyway. */
+    private NodeId homeOfEmpty(SurveyedPartition partition) {
+        return partition.getTargetList().stream()
+                .map(member -> MemberId.node(new NodeId(member)))
+                .filter(node -> survivors.reports().containsKey(node))
+                .findFirst()
+                .orElse(registrySource);
+    }
+
+    private boolean isKept(long groupId, NodeId node) {
+        PlannedGroup group = groups.get(groupId);
+        return group != null
+                && group.getVerdict() != Verdict.VERDICT_NO_COPY
+                && (group.getSourceNodeId() == 0 || group.getSourceNodeId() == node.value())
+                && survivors.copiesOf(groupId).stream()
+                        .noneMatch(
+                                copy -> copy.node().equals(node) && copy.log().getUnusable());
+    }
+
+    private SurveyedPeer member(int node, long diskId) {
+        return SurveyedPeer.newBuilder()
+                .setNode(MemberDisk.newBuilder()
+                        .setNodeId(node)
+                        .setAdmission(nextAdmission(node))
+                        .setDiskId(diskId))
+                .setPeerAddress(recordsOf(node)
+                        .map(SurveyedPeer::getPeerAddress)
+                        .filter(address -> !address.isEmpty())
+                        .findFirst()
+                        .orElse(""))
+                .build();
+    }
+
+    private int nextAdmission(int node) {
+        return checked(
+                recordsOf(node)
+                                .mapToInt(peer -> peer.getNode().getAdmission())
+                                .max()
+                                .orElse(0)
+                        + 1,
+                "node " + node);
+    }
+
+    private Stream<SurveyedPeer> recordsOf(int node) {
+        return survivors.peers().filter(peer -> peer.getNode().getNodeId() == node);
+    }
+
+    private static int checked(int tenure, String owner) {
+        if (tenure >= MemberId.MAX_TENURE) {
+            throw new RecoveryRefusedException(
+                    owner + " has had " + tenure + " moves or admissions, and " + MemberId.MAX_TENURE + " is the limit",
+                    "save the records with `quorate log dump DIR --group ID --records`");
+        }
+        return tenure;
+    }
+}

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.recovery;
+
+import io.quorate.internal.v1.RecoveryPlan;
+import io.quorate.internal.v1.SurvivorReport;
+import io.quorate.logstore.StorageException;
+import io.quorate.logstore.io.Disk;
+import io.quorate.node.api.DirectoryAdvice;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Lets a cluster go on without a majority, at an operator's word. It works on stopped nodes, because a node that
+ * restarts without a majority does not know its topics. All steps block. They throw {@link StorageException} if a
+ * directory is in use or cannot be read, and {@link RecoveryRefusedException} if their input does not fit.
+ */
+public final class Recovery {
+    /** The limit for the text of all reports together, or of a plan. */
+    public static final int MAX_TEXT_BYTES = Document.MAX_BYTES;
+
+    private Recovery() {}
+
+    /**
+     * The result of {@link #inspect}.
+     *
+     * @param summary for people
+     * @param line for {@link #plan}
+     */
+    public record Report(List<String> summary, String line) {}
+
+    /** Reads every log of a survivor, and changes nothing. Returns empty if the path is no data directory. */
+    public static Optional<Report> inspect(Disk disk, Path directory) {
+        return StoppedNode.open(disk, directory).map(opened -> {
+            try (StoppedNode node = opened) {
+                node.plan().checkNoneUnfinished();
+                SurvivorReport report = Survey.of(node);
+                return new Report(summaryOf(report), Document.REPORT.line(report.toByteArray()));
+            }
+        });
+    }
+
+    private static List<String> summaryOf(SurvivorReport report) {
+        List<String> lines = new ArrayList<>();
+        lines.add("node " + report.getNode().getNodeId() + " of cluster '" + report.getClusterId() + "': "
+                + (report.hasRegistry() ? "the registry" : "no usable registry") + ", and the logs of "
+                + report.getLogsList().stream()
+                        .filter(log -> log.getGroupId() != Survey.REGISTRY)
+                        .count() + " partitions");
+        report.getLogsList().stream()
+                .filter(log -> !log.getDamage().isEmpty())
+                .forEach(log -> lines.add("group " + log.getGroupId() + " is damaged: " + log.getDamage()));
+        return lines;
+    }
+
+    /**
+     * @param reports a text with the line of each survivor
+     * @param gone all other nodes of the cluster
+     * @param random any number; it tells this recovery from all others
+     */
+    public static Plan plan(String reports, Set<Integer> gone, long random, long nowMillis) {
+        return new Plan(new Planner(Document.REPORT.allIn(reports, SurvivorReport::parseFrom))
+                .plan(gone, random | 1, nowMillis));
+    }
+
+    /**
+     * Changes one survivor's directory. After a failure or a crash it can be repeated, also without the plan.
+     *
+     * @param plan empty to finish an interrupted run
+     * @return a sentence about the result; empty if the path is no data directory
+     */
+    public static Optional<String> apply(Disk disk, Path directory, Optional<Plan> plan) {
+        return StoppedNode.open(disk, directory).map(opened -> {
+            try (StoppedNode node = opened) {
+                return "node " + node.id().value()
+                        + (apply(node, plan.map(Plan::message)) ? " is recovered" : " was recovered already")
+                        + "; start it when the plan is applied to all survivors";
+            }
+        });
+    }
+
+    /** Returns false if nothing was left to do. */
+    private static boolean apply(StoppedNode node, Optional<RecoveryPlan> given) {
+        Optional<RecoveryPlan> begun = node.plan().read();
+        if (begun.isPresent()) {
+            if (given.isPresent() && !given.equals(begun)) {
+                throw new RecoveryRefusedException(
+                        "another plan was begun on this directory",
+                        "finish that with `quorate recover apply " + DirectoryAdvice.word(node.root())
+                                + "`; then inspect all survivors again if you need a new plan");
+            }
+            new PlanExecution(node, begun.get()).run();
+            return true;
+        }
+        RecoveryPlan plan = given.orElseThrow(() -> new RecoveryRefusedException(
+                "no recovery is unfinished on this directory",
+                "give the plan with --plan; that is safe even if it was applied already"));
+        PlanExecution execution = new PlanExecution(node, plan);
+        if (node.life().read().getLife().getId() == plan.getLife().getId()) {
+            return false;
+        }
+        execution.checkUnchanged();
+        execution.run();
+        return true;
+    }
+}

@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.recovery;
+
+import com.google.protobuf.ByteString;
+import io.quorate.internal.v1.MemberDisk;
+import io.quorate.internal.v1.SurveyedLog;
+import io.quorate.internal.v1.SurveyedRegistry;
+import io.quorate.internal.v1.SurvivorReport;
+import io.quorate.logstore.CorruptLogException;
+import io.quorate.logstore.Damage;
+import io.quorate.logstore.Journal;
+import io.quorate.logstore.LogStore;
+import io.quorate.logstore.Snapshot;
+import io.quorate.logstore.Stamp;
+import io.quorate.logstore.Stamps;
+import io.quorate.logstore.StorageException;
+import io.quorate.node.cluster.admission.KnownPeers;
+import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.replication.group.GroupLog;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.node.replication.hosting.LogTenure;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.TermStarts;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * Reads every log of a stopped node, and reports what a plan needs to know. It changes nothing. Damage is reported. Any
+ * other fault, such as the format of a newer release, is thrown: a plan must not give up a log that is intact. Blocks.
+ */
+final class Survey {
+    static final long REGISTRY = GroupName.METADATA.groupId();
+
+    private static final int READ_BYTES = 1 << 20;
+
+    private final StoppedNode node;
+    private final Journal journal;
+    private final KnownPeers known;
+    private final Map<Long, Long> committed;
+    private final SurvivorReport.Builder report = SurvivorReport.newBuilder();
+
+    private Survey(StoppedNode node) {
+        this.node = node;
+        journal = node.readJournal();
+        known = node.peers().read().orElse(KnownPeers.EMPTY);
+        committed = node.committed().read();
+    }
+
+    /** @throws StorageException if the directory cannot be read, or a newer release wrote it */
+    static SurvivorReport of(StoppedNode node) {
+        try {
+            return new Survey(node).run();
+        } catch (UnreadableLogException unreadable) {
+            throw new StorageException(node.root(), "this release cannot read the cluster's registry", unreadable);
+        }
+    }
+
+    /** Covers all that a start without a majority leaves as it is. A plan stays right while this is the same. */
+    static ByteString digest(SurvivorReport report) {
+        SurvivorReport.Builder stable =
+                report.toBuilder().clearStart().clearRenewal().clearPeers();
+        stable.getLifeBuilder().clearSupersededBy();
+        // A description of damage has the path, and the directory may be mounted elsewhere.
+        stable.getLogsBuilderList().forEach(log -> log.clearTerm()
+                .clearCommittedOffset()
+                .setDamage(log.getDamage().isEmpty() ? "" : "damaged"));
+        try {
+            return ByteString.copyFrom(
+                    MessageDigest.getInstance("SHA-256").digest(stable.build().toByteArray()));
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new IllegalStateException("every JDK has SHA-256", impossible);
+        }
+    }
+
+    private SurvivorReport run() {
+        Stamps stamps = node.directory().stamps();
+        report.setClusterId(node.clusterId())
+                .setNode(member(
+                        node.id(), known.admission().orElse(0), node.directory().incarnation()))
+                .setLife(node.life().read())
+                .setDoubtful(known.admission().isEmpty() || stamps.isOutdated() || stamps.isCopy());
+        stamps.latest().ifPresent(stamp -> report.setStart(stamp.start()).setRenewal(stamp.renewal()));
+        known.nodes().forEach((id, peer) -> report.addPeersBuilder()
+                .setNode(member(id, peer.admission(), peer.incarnation()))
+                .setPeerAddress(peer.peerAddress())
+                .setRemoved(peer.removed())
+                .setStart(peer.seen().map(Stamp::start).orElse(0))
+                .setRenewal(peer.seen().map(Stamp::renewal).orElse(0)));
+        node.groups(journal).forEach(groupId -> report.addLogs(survey(groupId).setGroupId(groupId)));
+        return report.build();
+    }
+
+    private static MemberDisk.Builder member(NodeId id, int admission, long diskId) {
+        return MemberDisk.newBuilder()
+                .setNodeId(id.value())
+                .setAdmission(admission)
+                .setDiskId(diskId);
+    }
+
+    private SurveyedLog.Builder survey(long groupId) {
+        try (LogStore store = node.dryRun(journal, groupId)) {
+            return survey(groupId, store);
+        } catch (CorruptLogException unusable) {
+            return unusable(unusable);
+        }
+    }
+
+    private static SurveyedLog.Builder unusable(StorageException why) {
+        return SurveyedLog.newBuilder().setUnusable(true).setDamage(why.getMessage());
+    }
+
+    private SurveyedLog.Builder survey(long groupId, LogStore store) {
+        Optional<Damage> damage = DamagedEntries.find(store);
+        if (damage.isPresent() && groupId == REGISTRY) {
+            // After a lost change, later ones would give their topics the logs of others.
+            return unusable(damage.get().asException());
+        }
+        SurveyedLog.Builder log = intactPart(store, damage);
+        long covered = store.latestSnapshot().map(Snapshot::nextOffset).orElse(0L);
+        log.setCommittedOffset(Math.min(log.getNextOffset(), Math.max(covered, committed.getOrDefault(groupId, 0L))));
+        if (damage.isPresent()) {
+            // Only in memory. A plan must not choose a log on which its execution would fail.
+            DamagedEntries.giveUp(store);
+        }
+        GroupLog group;
+        try {
+            group = GroupLog.of(store);
+        } catch (StorageException fault) {
+            if (fault.getCause() != null) {
+                throw fault;
+            }
+            return unusable(fault);
+        }
+        LogTenure tenure = LogTenure.of(node.disk(), node.root(), node.id(), groupId, group);
+        (groupId == REGISTRY ? known.admission() : tenure.current()).ifPresent(log::setTenure);
+        tenure.members()
+                .ifPresent(members ->
+                        log.setMembership(ByteString.copyFrom(members.encode().toByteArray())));
+        if (groupId == REGISTRY && log.getLastIndex() > 0) {
+            report.setRegistry(describe(replay(group)));
+        }
+        return log.setHighestTenure(tenure.highest());
+    }
+
+    private static SurveyedLog.Builder intactPart(LogStore store, Optional<Damage> damage) {
+        TermStarts terms = store.recovered().terms();
+        long last = damage.map(found -> Math.min(found.firstIndex() - 1, terms.lastIndex()))
+                .orElse(terms.lastIndex());
+        long nextOffset = store.recovered().nextOffset();
+        if (last < terms.lastIndex()) {
+            nextOffset = last < store.firstIndex()
+                    ? store.firstOffset()
+                    : store.read(last, last, 1).get(0).nextOffset();
+        }
+        return SurveyedLog.newBuilder()
+                .setDamage(damage.map(found -> found.asException().getMessage()).orElse(""))
+                .setLastIndex(last)
+                .setLastTerm(terms.knows(last) ? terms.termAt(last) : 0)
+                .setNextOffset(nextOffset)
+                .setTerm(store.hardState().term());
+    }
+
+    /** Applies entries of unknown fate too, since they may have been acknowledged. */
+    private static MetadataStateMachine replay(GroupLog log) {
+        MetadataStateMachine registry = new MetadataStateMachine((request, outcome) -> {});
+        log.state().ifPresent(registry::restore);
+        long last = log.store().recovered().terms().lastIndex();
+        for (long next = log.snapshotEnd().index() + 1; next <= last; ) {
+            List<LogEntry> entries = log.store().read(next, last, READ_BYTES);
+            entries.forEach(registry::apply);
+            next += entries.size();
+        }
+        return registry;
+    }
+
+    private SurveyedRegistry.Builder describe(MetadataStateMachine registry) {
+        SurveyedRegistry.Builder described = SurveyedRegistry.newBuilder()
+                .setNextGroupId(registry.nextGroupId())
+                .setHasUsers(registry.access().hasHadUser());
+        if (known.admission().equals(OptionalInt.of(0))) {
+            described.addAllFounders(values(known.founders()));
+        }
+        registry.nodes().forEach((id, record) -> described
+                .addNodesBuilder()
+                .setNode(member(id, record.admission(), record.incarnation()))
+                .setPeerAddress(record.peerAddress())
+                .setRemoved(!record.isMember()));
+        for (TopicState topic : registry.topics().values()) {
+            int number = 0;
+            for (TopicState.PartitionState partition : topic.partitions()) {
+                described
+                        .addPartitionsBuilder()
+                        .setGroupId(partition.groupId())
+                        .setTopic(topic.name())
+                        .setPartition(number++)
+                        .addAllFounders(values(partition.founders()))
+                        .addAllTarget(values(partition.target()))
+                        .setPlacement(partition.placement())
+                        .setSettled(partition.isSettled());
+            }
+        }
+        return described;
+    }
+
+    private static List<Integer> values(List<NodeId> members) {
+        return members.stream().map(NodeId::value).toList();
+    }
+}

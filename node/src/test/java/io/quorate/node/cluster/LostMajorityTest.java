@@ -1,0 +1,539 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.logstore.DirectoryInspection;
+import io.quorate.logstore.LogInspection;
+import io.quorate.logstore.sim.SimulatedCrash;
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.Breaks;
+import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.VirtualCluster.Append;
+import io.quorate.node.cluster.recovery.Plan;
+import io.quorate.node.cluster.recovery.Plan.Verdict;
+import io.quorate.node.cluster.recovery.Recovery;
+import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.Payload;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+
+@DisplayName("A cluster that has lost its majority")
+class LostMajorityTest {
+    private static final Path DATA = Path.of("/data");
+    private static final long PRODUCER = 17;
+
+    private VirtualCluster cluster;
+    private TopicPartition orders;
+
+    private void start(int nodes) {
+        cluster = VirtualCluster.started(nodes);
+        cluster.create("orders", 1, nodes, 0).value();
+        orders = new TopicPartition("orders", 0);
+        append("a", "b");
+    }
+
+    /** Returns when all nodes that hear the leader have applied the records. */
+    private void append(String... texts) {
+        assertNull(cluster.append(orders, VirtualCluster.plain(texts)).refusal);
+        cluster.run(200);
+    }
+
+    private void stopAll() {
+        for (VirtualNode node : cluster.running()) {
+            boolean[] noted = {false};
+            node.runtime().noteCommitted(() -> noted[0] = true);
+            cluster.await("the note", () -> noted[0]);
+        }
+        cluster.running().forEach(VirtualNode::kill);
+    }
+
+    private String report(int node) {
+        return Recovery.inspect(cluster.node(node).disk(), DATA).orElseThrow().line();
+    }
+
+    private Plan plan(Integer... gone) {
+        String reports = cluster.all().stream()
+                .map(node -> node.id().value())
+                .filter(node -> !List.of(gone).contains(node))
+                .map(this::report)
+                .collect(Collectors.joining("\n"));
+        return Plan.parse(Recovery.plan(reports, Set.of(gone), cluster.nowMillis() << 1, cluster.currentTimeMillis())
+                .line());
+    }
+
+    private String apply(Plan plan, int node) {
+        return Recovery.apply(cluster.node(node).disk(), DATA, Optional.of(plan))
+                .orElseThrow();
+    }
+
+    private void recover(Plan plan, int... survivors) {
+        IntStream.of(survivors).forEach(node -> apply(plan, node));
+        IntStream.of(survivors).forEach(node -> cluster.node(node).start());
+        cluster.awaitReady();
+        awaitClocks();
+    }
+
+    /** A node that hears too few clocks after its start refuses appends for a moment. */
+    private void awaitClocks() {
+        cluster.run(3_000);
+    }
+
+    private void replace(int node) {
+        cluster.node(node).loseDisk();
+        cluster.node(node).start();
+        cluster.await("node " + node + " to ask", () -> whyOut(node).contains("has lost its disk"));
+        cluster.change(new ClusterChange.ReadmitNode(node)).value();
+        cluster.awaitReady();
+    }
+
+    private void awaitVoters(int count) {
+        cluster.await(count + " voters in each group", () -> cluster.running().stream()
+                .map(node -> node.api().view())
+                .flatMap(view -> Stream.concat(Stream.of(view.metadata()), view.localGroups().stream()))
+                .allMatch(group -> group.voters().size() == count));
+        cluster.run(1_000);
+    }
+
+    private String whyOut(int node) {
+        return cluster.node(node).api().view().metadata().failure();
+    }
+
+    private List<Payload> batches() {
+        return cluster.read(cluster.leader(orders), orders, VirtualCluster.from(0))
+                .batches();
+    }
+
+    private long groupIdOfNew(String topic) {
+        return cluster.create(topic, 1, 1, 0).value().partitions().get(0).groupId();
+    }
+
+    private static void assertSays(Plan plan, String line) {
+        assertTrue(plan.describe().contains(line), () -> String.join("\n", plan.describe()));
+    }
+
+    private static void assertRefused(String words, Executable step) {
+        String message = assertThrows(RuntimeException.class, step).getMessage();
+        assertTrue(message.contains(words), message);
+    }
+
+    @Test
+    @DisplayName("goes on from one survivor in a far higher generation, and gets all replicas back from empty nodes")
+    void oneSurvivor() {
+        start(3);
+        cluster.create("single", 3, 1, 0).value();
+        cluster.run(1_000);
+        long generation = VirtualCluster.marks(cluster.leader(orders), orders).generation();
+        cluster.network().isolate(new NodeId(1));
+        cluster.run(2_000);
+        append("lost");
+        long lostGroup = groupIdOfNew("late");
+        stopAll();
+        cluster.network().heal(new NodeId(1));
+
+        Plan plan = plan(2, 3);
+        recover(plan, 1);
+
+        assertSays(plan, "registry: may lack the latest changes");
+        assertSays(plan, "orders/0: may lack records from offset 2");
+        assertEquals(
+                List.of(Verdict.COMPLETE, Verdict.NO_COPY, Verdict.NO_COPY),
+                plan.groups().stream()
+                        .filter(group -> group.name().topic().equals("single"))
+                        .map(Plan.Group::verdict)
+                        .sorted()
+                        .toList());
+        Append next = cluster.append(orders, VirtualCluster.plain("c"));
+        assertEquals(2, next.baseOffset);
+        assertTrue(next.generation > generation + Breaks.JUMP);
+        for (int partition = 0; partition < 3; partition++) {
+            assertTrue(cluster.append(new TopicPartition("single", partition), VirtualCluster.plain("x")).generation
+                    > Breaks.JUMP);
+        }
+        cluster.delete("single").value();
+
+        replace(2);
+        replace(3);
+        awaitVoters(3);
+        cluster.node(1).kill();
+        assertEquals(List.of(VirtualCluster.plain("a", "b"), VirtualCluster.plain("c")), batches());
+        assertTrue(groupIdOfNew("late") > lostGroup + Breaks.JUMP / 2);
+    }
+
+    @Test
+    @DisplayName("takes the newest log of two survivors, and sets the other aside")
+    void newestLog() {
+        start(5);
+        cluster.node(1).kill();
+        append("c");
+        stopAll();
+
+        recover(plan(3, 4, 5), 1, 2);
+
+        assertEquals(2, batches().size());
+        assertTrue(cluster.node(1).disk().list(DATA.resolve("set-aside")).contains("group-1-1"));
+    }
+
+    @Test
+    @DisplayName("calls a partition complete, and leaves its logs in place, if it has kept its majority")
+    void keptMajority() {
+        start(3);
+        stopAll();
+
+        Plan plan = plan(3);
+        recover(plan, 1, 2);
+
+        assertSays(plan, "registry: complete");
+        assertSays(plan, "orders/0: complete");
+        assertEquals(1, batches().size());
+        for (int node : List.of(1, 2)) {
+            assertFalse(
+                    cluster.node(node).disk().list(DATA.resolve("set-aside")).contains("group-1-1"));
+        }
+    }
+
+    @Test
+    @DisplayName("does not count on a survivor that was restored from a snapshot of its volume")
+    void outdatedSurvivor() {
+        start(3);
+        SimulatedDisk early = cluster.node(1).snapshot();
+        cluster.node(1).kill();
+        cluster.node(1).start();
+        cluster.awaitReady();
+        cluster.run(1_500);
+        stopAll();
+        cluster.node(1).restore(early);
+
+        assertSays(plan(3), "orders/0: may lack records from offset 2");
+    }
+
+    /** Fills a segment, so that a start does not read the record that rots in it. */
+    private void appendSealed() {
+        for (int batch = 0; batch < 8; batch++) {
+            append((batch == 1 ? "rots" : "fine") + "x".repeat(50_000));
+        }
+        cluster.run(3_000);
+    }
+
+    private void rot(int node) {
+        SimulatedDisk disk = cluster.node(node).disk();
+        Path segment = DATA.resolve("groups/1/00000000000000000001.log");
+        assertTrue(disk.rot(
+                segment, new String(disk.contents(segment), StandardCharsets.ISO_8859_1).indexOf("rots"), 1, 1));
+    }
+
+    @Test
+    @DisplayName("prefers an older intact log to a newer one that is damaged in a sealed segment")
+    void damagedNewest() {
+        start(5);
+        appendSealed();
+        cluster.node(1).kill();
+        append("newest");
+        stopAll();
+        rot(2);
+
+        recover(plan(3, 4, 5), 1, 2);
+
+        assertEquals(9, batches().size());
+        assertEquals(1, cluster.leader(orders).id().value());
+    }
+
+    @Test
+    @DisplayName(
+            "keeps the intact records of its only log if that is damaged, and vouches only for those before the damage")
+    void damagedOnly() {
+        start(3);
+        appendSealed();
+        stopAll();
+        rot(1);
+
+        Plan plan = plan(2, 3);
+        recover(plan, 1);
+
+        assertEquals(3, plan.groups().get(1).safeOffset());
+        List<LogEntry> entries = cluster.read(cluster.node(1), orders, VirtualCluster.from(0)).entries;
+        assertEquals(9, entries.size());
+        assertEquals(
+                List.of(entries.get(2)),
+                entries.stream().filter(LossMarker::isOne).toList());
+    }
+
+    @Test
+    @DisplayName("refuses to inspect a log of a newer release, and does not take it for damage")
+    void newerRelease() {
+        start(3);
+        appendSealed();
+        stopAll();
+        Path segment = DATA.resolve("groups/1/00000000000000000001.log");
+        ByteBuffer bytes =
+                ByteBuffer.wrap(cluster.node(1).disk().contents(segment)).putInt(8, 99);
+        CRC32C crc = new CRC32C();
+        crc.update(bytes.array(), 0, 4092);
+        cluster.node(1)
+                .disk()
+                .plant(segment, bytes.putInt(4092, (int) crc.getValue()).array());
+
+        assertRefused("written by a newer release", () -> report(1));
+    }
+
+    @Test
+    @DisplayName("gets no plan while a node is forgotten, named twice or unknown, or a report is not whole")
+    void badInput() {
+        start(3);
+        assertRefused("in use", () -> report(1));
+        stopAll();
+        String report = report(1);
+
+        assertRefused("nodes [3] have no report", () -> Recovery.plan(report, Set.of(2), 1, 1));
+        assertRefused("node 1 has a report", () -> Recovery.plan(report, Set.of(1, 2, 3), 1, 1));
+        assertRefused("names node 4", () -> Recovery.plan(report, Set.of(2, 3, 4), 1, 1));
+        assertRefused("two reports", () -> Recovery.plan(report + "\r\n" + report, Set.of(2, 3), 1, 1));
+        assertRefused("cut off", () -> Recovery.plan(report.substring(0, report.length() - 8), Set.of(2, 3), 1, 1));
+        assertRefused(
+                "a newer release", () -> Recovery.plan(report.replace("report-1", "report-2"), Set.of(2, 3), 1, 1));
+        assertRefused("has no plan", () -> Plan.parse(report));
+        assertRefused("made without this directory", () -> apply(plan(2, 3), 2));
+    }
+
+    @Test
+    @DisplayName("applies a plan to a survivor that was started meanwhile only if its logs are the same")
+    void startedMeanwhile() {
+        start(3);
+        stopAll();
+        Plan plan = plan(3);
+        cluster.node(1).start();
+        cluster.run(2_000);
+        stopAll();
+        SimulatedDisk startedAlone = cluster.node(1).snapshot();
+        cluster.node(2).start();
+        cluster.node(3).start();
+        append("c");
+        stopAll();
+        cluster.node(1).restore(startedAlone);
+
+        apply(plan, 1);
+        assertRefused("has changed since it was inspected", () -> apply(plan, 2));
+
+        recover(plan(3), 1, 2);
+        assertEquals(2, batches().size());
+    }
+
+    @Test
+    @DisplayName("finishes a recovery after a crash at any disk operation, without the plan, and does not start before")
+    void crashes() {
+        start(5);
+        cluster.create("single", 5, 1, 0).value();
+        cluster.run(1_000);
+        cluster.node(1).kill();
+        append("c");
+        cluster.create("late", 1, 1, 0).value();
+        cluster.run(200);
+        stopAll();
+        Plan plan = plan(3, 4, 5);
+        for (int node : List.of(1, 2)) {
+            SimulatedDisk before = cluster.node(node).snapshot();
+            apply(plan, node);
+            String expected = stateOf(node);
+            int operation = 0;
+            while (crashAndFinish(plan, node, before.snapshot(++operation), operation)) {
+                assertEquals(expected, stateOf(node), "node " + node + ", operation " + operation);
+            }
+            assertTrue(operation > 20, "only " + operation + " operations");
+        }
+        cluster.node(1).start();
+        cluster.node(2).start();
+        assertEquals(2, batches().size());
+    }
+
+    /** Returns false if the recovery has fewer operations. */
+    private boolean crashAndFinish(Plan plan, int id, SimulatedDisk disk, int operation) {
+        VirtualNode node = cluster.node(id);
+        node.restore(disk);
+        disk.crashAfter(operation);
+        try {
+            apply(plan, id);
+        } catch (SimulatedCrash | RuntimeException crash) {
+            assertTrue(disk.isDown(), crash::toString);
+        }
+        boolean hasCrashed = disk.isDown();
+        node.restore(disk.reopen());
+        if (node.disk().exists(DATA.resolve("RECOVERY"))) {
+            assertRefused("`quorate recover apply /data` finishes it", node::start);
+            node.kill();
+            Recovery.apply(node.disk(), DATA, Optional.empty());
+            assertTrue(apply(plan, id).contains("already"));
+        } else {
+            apply(plan, id);
+        }
+        return hasCrashed;
+    }
+
+    /** The node's report, and the entries of the logs that it has set aside. */
+    private String stateOf(int node) {
+        SimulatedDisk disk = cluster.node(node).disk();
+        Set<String> aside = new TreeSet<>();
+        for (String name : disk.list(DATA.resolve("set-aside"))) {
+            try (DirectoryInspection kept = DirectoryInspection.find(
+                            disk, DATA.resolve("set-aside/" + name), Optional.empty())
+                    .orElseThrow()) {
+                for (long group : kept.groups()) {
+                    kept.group(group).entries(1, Long.MAX_VALUE, true, new LogInspection.EntryVisitor() {
+                        @Override
+                        public boolean onEntry(LogInspection.StoredEntry entry) {
+                            aside.add(group + ":" + entry.index() + ":" + entry.isIntact());
+                            return true;
+                        }
+
+                        @Override
+                        public boolean onUnreadable(Path file, long from, long to) {
+                            throw new AssertionError(file + " is unreadable");
+                        }
+                    });
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        return report(node) + aside;
+    }
+
+    @Test
+    @DisplayName("stops the old nodes when they return, also after their restart, and is not disturbed by them")
+    void oldNodesReturn() {
+        start(3);
+        stopAll();
+        recover(plan(2, 3), 1);
+        long generation = cluster.append(orders, VirtualCluster.plain("c")).generation;
+
+        cluster.node(2).start();
+        cluster.node(3).start();
+        cluster.run(3_000);
+
+        assertEquals(generation, cluster.append(orders, VirtualCluster.plain("d")).generation);
+        assertTrue(cluster.node(1).api().view().warnings().toString().contains("nodes [2, 3] are ignored"));
+        assertTrue(cluster.change(new ClusterChange.ReadmitNode(2)).isRefused());
+        cluster.running().forEach(VirtualNode::crash);
+        cluster.node(2).start();
+        cluster.node(3).start();
+        cluster.run(3_000);
+        for (int node : List.of(2, 3)) {
+            assertTrue(whyOut(node).contains("node 1 says that the cluster was recovered or restored"), whyOut(node));
+        }
+    }
+
+    @Test
+    @DisplayName("acknowledges no batch on the strength of a kept one that was never committed, or of a lost one")
+    void producers() {
+        start(3);
+        cluster.append(orders, VirtualCluster.batch(PRODUCER, 0, 0, "first"));
+        VirtualNode deposed = cluster.leader(orders);
+        cluster.network().isolate(deposed.id());
+        VirtualCluster.send(VirtualCluster.target(deposed, orders), VirtualCluster.batch(PRODUCER, 0, 1, "given up"));
+        cluster.run(2_000);
+        assertEquals(3, cluster.append(orders, VirtualCluster.batch(PRODUCER, 0, 1, "other")).baseOffset);
+        cluster.append(orders, VirtualCluster.batch(PRODUCER, 0, 2, "lost"));
+        stopAll();
+        int survivor = deposed.id().value();
+
+        Plan plan = plan(Stream.of(1, 2, 3).filter(node -> node != survivor).toArray(Integer[]::new));
+        recover(plan, survivor);
+
+        assertSays(
+                plan,
+                "orders/0: may lack records from offset 3; it keeps offsets 3 to 3, which are not known to be committed");
+        for (int start = 0; start < 2; start++) {
+            assertTrue(cluster.append(orders, VirtualCluster.batch(PRODUCER, 0, 0, "first")).duplicate);
+            assertEquals(
+                    Reason.UNKNOWN_PRODUCER,
+                    cluster.append(orders, VirtualCluster.batch(PRODUCER, 0, 1, "other"))
+                            .refusal
+                            .reason());
+            assertEquals(
+                    Reason.OUT_OF_SEQUENCE,
+                    cluster.append(orders, VirtualCluster.batch(PRODUCER, 0, 3, "next"))
+                            .refusal
+                            .reason());
+            // The next start begins with a snapshot.
+            appendSealed();
+            deposed.kill();
+            deposed.start();
+            awaitClocks();
+        }
+    }
+
+    private List<SimulatedDisk> backups() {
+        return cluster.all().stream().map(VirtualNode::backup).toList();
+    }
+
+    private void restore(List<SimulatedDisk> backups, int... nodes) {
+        for (int node : nodes) {
+            cluster.node(node).restore(backups.get(node - 1).copy(node));
+            cluster.node(node).adopt();
+            cluster.node(node).start();
+        }
+        cluster.awaitReady();
+    }
+
+    @Test
+    @DisplayName("jumps after each restore of a backup, and stops a node that was not restored")
+    void restored() {
+        start(3);
+        List<SimulatedDisk> backups = backups();
+        long lostGroup = groupIdOfNew("late");
+        long lostGeneration = cluster.append(orders, VirtualCluster.plain("lost")).generation;
+        stopAll();
+
+        restore(backups, 1, 2);
+        cluster.run(1_500);
+        cluster.node(3).start();
+
+        cluster.await("node 3 to stop", () -> whyOut(3).contains("recovered or restored"));
+        Append first = cluster.append(orders, VirtualCluster.plain("c"));
+        assertEquals(2, first.baseOffset);
+        assertTrue(first.generation > lostGeneration + Breaks.JUMP);
+        long firstGroup = groupIdOfNew("late");
+        assertTrue(firstGroup >= lostGroup + Breaks.JUMP / 2);
+
+        stopAll();
+        cluster.pauseAll(60_000);
+        restore(backups, 1, 2, 3);
+        assertTrue(cluster.append(orders, VirtualCluster.plain("d")).generation > first.generation);
+        assertTrue(groupIdOfNew("late") > firstGroup);
+    }
+
+    @Test
+    @DisplayName("is not what one adopted directory means: its node goes back to the others, which keep serving")
+    void oneAdopted() {
+        start(3);
+        cluster.node(1).kill();
+        append("c");
+
+        restore(backups(), 1);
+
+        cluster.run(2_000);
+        append("d");
+        assertEquals(4, VirtualCluster.marks(cluster.node(1), orders).highWatermark());
+    }
+}
