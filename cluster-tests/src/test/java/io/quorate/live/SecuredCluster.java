@@ -31,12 +31,18 @@ final class SecuredCluster implements AutoCloseable {
     private static final Pattern SETTING = Pattern.compile("(QUORATE_\\w+): \"?([^\"\\n]+)");
 
     private final Path directory;
+    private final boolean inContainers;
     private final List<Integer> ports = LiveCluster.freePorts(9);
     private final String project = "quorate-test-" + ports.get(0);
     private final List<QuorateProcess> nodes = new ArrayList<>();
     private final List<QuorateClient> clients = new ArrayList<>();
 
     SecuredCluster(Path directory) throws IOException {
+        this(directory, IN_CONTAINERS);
+    }
+
+    SecuredCluster(Path directory, boolean inContainers) throws IOException {
+        this.inContainers = inContainers;
         this.directory = directory;
         Files.createDirectories(directory.resolve("bin"));
         Files.createDirectories(directory.resolve("deploy"));
@@ -55,13 +61,12 @@ final class SecuredCluster implements AutoCloseable {
     /** Runs the two commands of the manual, and returns a client of the administrator. */
     QuorateClient start(List<String> launcher) throws IOException {
         run("deploy/secure");
-        if (IN_CONTAINERS) {
+        if (inContainers) {
             run("export BASE_IMAGE=$(docker images --format '{{.Repository}}:{{.Tag}}' quorate-base:local)\n"
                     + compose("up -d --build"));
         } else {
             for (int node = 1; node <= 3; node++) {
-                Path log = directory.resolve("node-" + node + ".log");
-                nodes.add(QuorateProcess.start(launcher, settingsOf(node), log, log, "server"));
+                nodes.add(launch(launcher, node));
             }
         }
         QuorateClient admin = connect(Credentials.passwordFile("admin", secret("admin.password")));
@@ -73,6 +78,23 @@ final class SecuredCluster implements AutoCloseable {
                                 .count()
                         == 3);
         return admin;
+    }
+
+    private QuorateProcess launch(List<String> launcher, int node) throws IOException {
+        return QuorateProcess.start(launcher, settingsOf(node), logOf(node), logOf(node), "server");
+    }
+
+    /** Only without containers, like {@link #process} and {@link #startAgain}. */
+    Path logOf(int node) {
+        return directory.resolve("node-" + node + ".log");
+    }
+
+    QuorateProcess process(int node) {
+        return nodes.get(node - 1);
+    }
+
+    void startAgain(List<String> launcher, int node) throws IOException {
+        nodes.set(node - 1, launch(launcher, node));
     }
 
     /** Only addresses and paths differ from those in a container. */
@@ -144,18 +166,18 @@ final class SecuredCluster implements AutoCloseable {
 
     /** The command that kills a node. */
     String kill(int node) {
-        return IN_CONTAINERS
+        return inContainers
                 ? compose("kill n" + node)
                 : "kill -KILL " + nodes.get(node - 1).pid();
     }
 
     String logs() {
-        return run(IN_CONTAINERS ? compose("logs --no-color") : "cat node-?.log");
+        return run(inContainers ? compose("logs --no-color") : "cat node-?.log");
     }
 
     /** The printable bytes of the first node's data directory, arguments and environment. */
     String filesAndProcess() {
-        String dump = IN_CONTAINERS
+        String dump = inContainers
                 ? compose("exec -T n1 find /var/lib/quorate /proc/1/cmdline /proc/1/environ")
                 : "find node-1 /proc/" + nodes.get(0).pid() + "/{cmdline,environ}";
         // The node may replace a file meanwhile.
@@ -168,7 +190,7 @@ final class SecuredCluster implements AutoCloseable {
             clients.forEach(QuorateClient::close);
         } finally {
             nodes.forEach(QuorateProcess::kill);
-            if (IN_CONTAINERS) {
+            if (inContainers) {
                 run(compose("down --timeout 0 --volumes --rmi all"));
             }
         }

@@ -130,6 +130,12 @@ public enum Invariant {
     AUDIT_LOG_IS_TRUE,
     /** Every action and refusal gets into the audit log, unless its node's process ends first. */
     AUDIT_LOG_IS_COMPLETE,
+    /** After a recovery, the cluster has every acknowledged record and topic for which the plan has vouched. */
+    PLAN_IS_TRUE,
+    /** A reader is told if, and only if, a recovery has lost records that it has seen. */
+    READER_IS_WARNED,
+    /** A node from before a recovery stops when it meets the recovered cluster, and says why. */
+    OLD_NODE_STOPS,
     /** A node gives no impossible answer, such as calling a valid request invalid. */
     ANSWER_PLAUSIBLE,
     /** While a majority is healthy and connected, writes are committed within a bounded time. */

@@ -136,7 +136,7 @@ public final class SimulatedNode {
                         .onPowerLost(id.value()));
     }
 
-    private static NodeSettings settings(NodeId id, List<NodeId> nodes, SimulationOptions options, boolean joins) {
+    static NodeSettings settings(NodeId id, List<NodeId> nodes, SimulationOptions options, boolean joins) {
         SortedMap<NodeId, String> addresses = new TreeMap<>();
         nodes.forEach(node -> addresses.put(node, peerAddress(node)));
         return new NodeSettings(
