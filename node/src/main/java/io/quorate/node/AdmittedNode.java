@@ -59,7 +59,6 @@ import io.quorate.raft.Membership;
 import io.quorate.raft.Prng;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -94,8 +93,7 @@ final class AdmittedNode {
 
     private final NodeSettings settings;
     private final GuardedLoop loop;
-    private final Path dataDirectory;
-    private final long diskId;
+    private final DataDirectory directory;
     private final OwnStamps stamps;
     private final StampRenewal renewal;
     private final Peers peers;
@@ -152,8 +150,7 @@ final class AdmittedNode {
         this.loop = loop;
         this.stamps = stamps;
         this.peers = peers;
-        dataDirectory = seams.dataDirectory();
-        diskId = directory.incarnation();
+        this.directory = directory;
         timers = new NodeTimers(loop);
         NodeId self = settings.nodeId();
         Executor background = seams.backgroundExecutor();
@@ -189,11 +186,11 @@ final class AdmittedNode {
         time = ClusterClock.open(
                 loop,
                 seams.disk(),
-                dataDirectory,
+                directory.root(),
                 background,
                 () -> contacts.others().size() + 1);
         FlightRecorder recorder = FlightRecorder.open(
-                loop, time, seams.disk(), dataDirectory, settings.maxEventBytes(), background, seams.readExecutor());
+                loop, time, seams.disk(), directory.root(), settings.maxEventBytes(), background, seams.readExecutor());
         journal = new NodeJournal(loop, time, recorder, this::nameOf, this::offsetAt);
         ReplicaObserver observer = new BothObservers(
                 seams.observer(),
@@ -201,7 +198,8 @@ final class AdmittedNode {
 
         TurnScheduler turns = new TurnScheduler(loop, seams.flushExecutor());
         ticked = turns.ticked();
-        DiskSpace space = new DiskSpace(self, loop, background, seams.disk(), dataDirectory, settings.disk(), observer);
+        DiskSpace space =
+                new DiskSpace(self, loop, background, seams.disk(), directory.root(), settings.disk(), observer);
         disk = turns.watchDisk(self, settings.disk(), settings.tickMillis(), space, observer);
         gossip = new Gossip(
                 loop,
@@ -417,7 +415,7 @@ final class AdmittedNode {
         metadata.begin();
         awaitCurrentRegistry();
         duties.onRegistryChanged();
-        journal.started(settings, diskId, ticked);
+        journal.started(settings, directory.incarnation(), ticked);
         ticks.start();
         timers.repeat(Job.HOUSEKEEPING, settings.housekeepingMillis(), () -> {
             all.housekeep();
@@ -431,7 +429,7 @@ final class AdmittedNode {
                 "node {} of cluster {} runs on {}, metadata log ends at {}",
                 settings.nodeId().value(),
                 settings.clusterId(),
-                dataDirectory,
+                directory.root(),
                 metadata.view().lastIndex());
     }
 
@@ -600,7 +598,6 @@ final class AdmittedNode {
         }
     }
 
-    /** See {@link StampRenewal#early}. */
     void renewStampEarly() {
         renewal.early();
     }
