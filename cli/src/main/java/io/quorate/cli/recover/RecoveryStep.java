@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.recover;
 
+import java.io.ByteArrayOutputStream;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
@@ -23,6 +24,8 @@ import java.util.function.Function;
 /** A step of a recovery. Its input and output are text, so they pass through pipes where no file can be written. */
 abstract class RecoveryStep extends Verb {
     static final Path STANDARD_INPUT = Path.of("-");
+
+    private static final int PIECE_BYTES = 64 << 10;
 
     RecoveryStep(CliContext context) {
         super(context);
@@ -85,11 +88,23 @@ abstract class RecoveryStep extends Verb {
 
     private byte[] read(Path file, int maxBytes) throws IOException {
         if (file.equals(STANDARD_INPUT)) {
-            return terminal().in().readNBytes(maxBytes);
+            return read(terminal().in(), maxBytes);
         }
         try (InputStream in = Files.newInputStream(context.workingDirectory().resolve(file))) {
-            return in.readNBytes(maxBytes);
+            return read(in, maxBytes);
         }
+    }
+
+    /** Not {@code readNBytes}: that of a file stream asks for the position, which a pipe does not have. */
+    private static byte[] read(InputStream in, int maxBytes) throws IOException {
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        byte[] piece = new byte[PIECE_BYTES];
+        int count = 0;
+        while (count >= 0 && all.size() < maxBytes) {
+            all.write(piece, 0, count);
+            count = in.read(piece);
+        }
+        return all.toByteArray();
     }
 
     /** Prints a report or a plan. If that goes into a file, the operator sees its readable part too. */
