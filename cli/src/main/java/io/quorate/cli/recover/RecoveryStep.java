@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.recover;
 
-import java.io.ByteArrayOutputStream;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
@@ -11,6 +10,7 @@ import io.quorate.logstore.StorageException;
 import io.quorate.node.cluster.recovery.Recovery;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.wire.text.FileKind;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
