@@ -13,6 +13,7 @@ import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.VirtualCluster.Append;
@@ -127,6 +128,11 @@ class LostMajorityTest {
     }
 
     private long groupIdOfNew(String topic) {
+        VirtualNode leader = cluster.metadataLeader();
+        cluster.await("the registry's leader to apply its log", () -> {
+            ClusterView.GroupView registry = leader.api().view().metadata();
+            return registry.appliedIndex() == registry.lastIndex();
+        });
         return cluster.create(topic, 1, 1, 0).value().partitions().get(0).groupId();
     }
 
