@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @DisplayName("A secured cluster of processes that loses two disks of three")
 @EnabledOnOs(OS.LINUX)
+@Tag("scenarios")
 @Timeout(300)
 class RecoveryLiveTest {
     private static final Path GUIDE = Path.of("..", "docs", "guides", "repairs.md");

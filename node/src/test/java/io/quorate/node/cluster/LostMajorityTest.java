@@ -17,9 +17,13 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.VirtualCluster.Append;
+import io.quorate.node.cluster.diagnosis.ClusterDiagnosis;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.Health;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Plan.Verdict;
 import io.quorate.node.cluster.recovery.Recovery;
+import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
@@ -186,6 +190,21 @@ class LostMajorityTest {
         cluster.node(1).kill();
         assertEquals(List.of(VirtualCluster.plain("a", "b"), VirtualCluster.plain("c")), batches());
         assertTrue(groupIdOfNew("late") > lostGroup + Breaks.JUMP / 2);
+    }
+
+    @Test
+    @DisplayName("calls the cluster degraded, and not unavailable, while the only survivor serves it")
+    void statusOfSurvivor() {
+        start(3);
+        stopAll();
+
+        recover(plan(2, 3), 1);
+
+        ClusterSnapshot seen = ClusterSnapshot.of(
+                List.of(ViewCodec.toProto(cluster.node(1).api().view(), "", "")));
+        Health health = new ClusterDiagnosis(seen, 10).health(List.of());
+        assertEquals(Health.Level.DEGRADED, health.level(), health::toString);
+        assertTrue(health.toString().contains("under-replicated"), health::toString);
     }
 
     @Test

@@ -109,6 +109,7 @@ public record ClusterSnapshot(
      * @param leaderId          0 if there is no leader, or it cannot be reached
      * @param replicas          ids of the nodes with a replica
      * @param live              those of them that can take part in a quorum
+     * @param votersAreLive     whether most of the present voters can; a replica that still joins has no vote
      * @param failures          by node: why its replica has failed
      * @param quarantined       by node: the damage of its log, and the progress of the repair
      * @param highWatermark     first offset that is not yet committed; empty if no replica answered
@@ -123,6 +124,7 @@ public record ClusterSnapshot(
             long generation,
             List<Integer> replicas,
             List<Integer> live,
+            boolean votersAreLive,
             Map<Integer, String> failures,
             Map<Integer, String> quarantined,
             OptionalLong highWatermark,
@@ -146,8 +148,9 @@ public record ClusterSnapshot(
             return !hasLeader() && !lostLogOn.isEmpty();
         }
 
+        /** After a recovery, a leader serves with fewer voters than the group has replicas. */
         public boolean hasQuorum() {
-            return live.size() > replicas.size() / 2;
+            return live.size() > replicas.size() / 2 || hasLeader() && votersAreLive;
         }
 
         public boolean isUnderReplicated() {
@@ -495,6 +498,8 @@ public record ClusterSnapshot(
             boolean heard = live.contains(claim.leaderId())
                     || partition.getLeavingList().contains(claim.leaderId())
                             && states.getOrDefault(claim.leaderId(), State.DOWN).isHeard();
+            List<Integer> voters =
+                    topic.isEmpty() ? ownAnswer(claim.leaderId()).getMetadata().getVotersList() : votersOf(partition);
             return new GroupView(
                     topic,
                     partition.getPartition(),
@@ -502,12 +507,22 @@ public record ClusterSnapshot(
                     claim.generation(),
                     List.copyOf(replicas),
                     live,
+                    2 * voters.stream().filter(live::contains).count() > voters.size(),
                     failures,
                     quarantined,
                     leaderMark.isPresent() ? leaderMark : highestMark,
                     moving(partition),
                     uncommittedMillis,
                     live.equals(replicas) && empty.containsAll(replicas) ? readmittedMajority(partition) : List.of());
+        }
+
+        /** Empty if a replica leaves, since only the leader knows which side of the move votes. */
+        private static List<Integer> votersOf(Partition partition) {
+            return partition.getLeavingCount() > 0
+                    ? List.of()
+                    : partition.getReplicasList().stream()
+                            .filter(node -> !partition.getJoiningList().contains(node))
+                            .toList();
         }
 
         /** The old member of a readmitted node leaves, while the node stays. Any other node that leaves may have the log. */
