@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * {@link #CREATE_TABLE}. Each call takes a connection, so the data source should be a pool. Thread-safe.
  *
  * <p>A table without the columns of {@link #ADD_GENERATIONS} works too, but keeps no {@linkplain StoredCheckpoint
- * generations}. The store looks for the columns once, at its first use.
+ * generations}. The store looks for the columns at its first use, and again after a failed query.
  */
 public final class JdbcCheckpointStore implements CheckpointStore<Connection> {
     /** The table of all stores in a database. Its text columns must tell upper from lower case. */
@@ -76,7 +76,7 @@ public final class JdbcCheckpointStore implements CheckpointStore<Connection> {
     private final DataSource database;
     private final String name;
 
-    /** Null until the first use. */
+    /** Null until the first use, and after a failed query. */
     private volatile @Nullable Table table;
 
     /** @param name tells this application's checkpoints from others in the table; usually the name of its group */
@@ -115,6 +115,10 @@ public final class JdbcCheckpointStore implements CheckpointStore<Connection> {
                                 new Checkpoint(partition, row.getLong(1), row.getLong(2)), row.getLong(3)))
                         : Optional.empty();
             }
+        } catch (SQLException e) {
+            // The table may be missing yet, or have other columns since a restore of the database.
+            table = null;
+            throw e;
         }
     }
 

@@ -131,6 +131,18 @@ class IdempotentHandlerTest {
     }
 
     @Test
+    @DisplayName("keeps generations in a table that was created after the store's first use had failed")
+    void tableCreatedLate() throws Exception {
+        execute("DROP TABLE quorate_checkpoints");
+        assertThrows(IllegalStateException.class, () -> store.load(ORDERS));
+        execute(JdbcCheckpointStore.CREATE_TABLE);
+
+        handler.handle(records(1, 0, 2));
+
+        assertEquals(1, store.loadWithGeneration(ORDERS).orElseThrow().lastGeneration());
+    }
+
+    @Test
     @DisplayName("doubles nothing if an older program has moved the checkpoint without its generation")
     void staleGeneration() throws Exception {
         handler.handle(records(1, 0, 1));

@@ -187,6 +187,23 @@ class ChangedHistoryTest {
         assertEverywhere(SERVED, fresh);
     }
 
+    @Test
+    @DisplayName("is served with the generation from the marks, if all is trimmed and no record has followed the break")
+    void trimmedBreakWithoutNewRecords() {
+        append(5, LARGE);
+        List<SimulatedDisk> backup = backUp();
+        Offset lost = append(1, "lost");
+        restore(backup);
+        Freshness beforeTrim = sessionAtEnd();
+
+        trimAndDelete(5);
+
+        Marks end = marks(cluster.leader(orders), orders);
+        assertEverywhere(SERVED, new Offset(end.highWatermark(), end.lastGeneration()));
+        assertEquals(SERVED, outcome(cluster.leader(orders), new Offset(5), beforeTrim));
+        assertEverywhere("HISTORY_CHANGED 5", lost);
+    }
+
     private void trimAndDelete(long offset) {
         cluster.trim(orders, offset).value();
         cluster.await("the first segment to be deleted", () -> cluster.all().stream()

@@ -83,6 +83,16 @@ final class History {
         return breakTerm;
     }
 
+    /**
+     * The generation that a reader at the end of the log is to name. If no record has followed a break, that is not the
+     * last record's. Once the break is trimmed, the log would refuse that one, however often the reader began anew.
+     */
+    long lastGeneration() {
+        long last = partition.machine().lastGeneration();
+        boolean isBeforeBreak = last > 0 && (last < breakTerm() || Breaks.lieBetween(last, appliedTerm()));
+        return isBeforeBreak ? appliedTerm() : last;
+    }
+
     private long appliedTerm() {
         return partition.machine().appliedTerm();
     }

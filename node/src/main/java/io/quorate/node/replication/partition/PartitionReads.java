@@ -194,6 +194,11 @@ final class PartitionReads {
         return confirmations.stalenessMillis(loop.clock().nanoTime());
     }
 
+    /** See {@link History#lastGeneration}. */
+    long lastGeneration() {
+        return history.lastGeneration();
+    }
+
     /** See {@link History#breakTerm}. */
     long breakGeneration() {
         return history.breakTerm();

@@ -159,7 +159,7 @@ public final class PartitionReplica implements ReplicaListener {
                 replica.core().leader().map(MemberId::node).map(NodeId::value).orElse(0),
                 name.groupId(),
                 // Clients put it into event ids, which a node of an older release would refuse.
-                replica.context().features().isOn(Feature.LAST_GENERATIONS) ? machine.lastGeneration() : 0,
+                replica.context().features().isOn(Feature.LAST_GENERATIONS) ? reads.lastGeneration() : 0,
                 reads.breakGeneration(),
                 OptionalLong.empty());
     }
