@@ -301,7 +301,10 @@ class ChangedHistoryTest {
     }
 
     private Freshness sessionAtEnd() {
-        Marks end = marks(cluster.leader(orders), orders);
+        VirtualNode leader = cluster.leader(orders);
+        // Marks name a generation only from feature level 2, which a new cluster reaches a moment after its start.
+        cluster.await("marks with a generation", () -> marks(leader, orders).lastGeneration() > 0);
+        Marks end = marks(leader, orders);
         return Freshness.session(SessionToken.parse(
                 SessionToken.of("test", groupId, new Seen(0, end.highWatermark(), end.lastGeneration()))
                         .text()));
