@@ -6,6 +6,7 @@ import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.ExposedPort;
 import com.github.dockerjava.api.model.PortBinding;
 import com.github.dockerjava.api.model.Ports;
+import io.quorate.live.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -18,7 +19,6 @@ import org.testcontainers.DockerClientFactory;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.Network;
 import org.testcontainers.containers.wait.strategy.AbstractWaitStrategy;
-import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.lifecycle.Startables;
 import org.testcontainers.utility.DockerImageName;
 
@@ -54,8 +54,9 @@ final class ContainerCluster implements AutoCloseable {
         for (int node = 1; node <= NODES; node++) {
             joinPeers(node);
         }
-        nodes.forEach(node ->
-                Wait.forHealthcheck().withStartupTimeout(Duration.ofMinutes(3)).waitUntilReady(node));
+        // Testcontainers' own wait asks Docker without a pause. On two cores, the probes then miss their time limit.
+        Await.slowly("all containers are healthy", Duration.ofMinutes(3), () -> nodes.stream()
+                .allMatch(GenericContainer::isHealthy));
     }
 
     String bootstrapUri() {

@@ -7,7 +7,6 @@ import io.quorate.cli.Main;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.output.Terminal;
 import io.quorate.live.Await;
-import io.quorate.live.Pace;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -15,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** The release "log" in the namespace "shop", and the commands of its operator. */
 final class Release {
@@ -112,14 +110,8 @@ final class Release {
         return pods();
     }
 
-    /** Waits for a condition that is costly to check. */
     static void await(String what, Await.Condition condition) {
-        AtomicLong attempts = new AtomicLong();
-        Pace pace = new Pace(1);
-        Await.until(what, PATIENCE, () -> {
-            pace.await(attempts.getAndIncrement());
-            return condition.holds();
-        });
+        Await.slowly(what, PATIENCE, condition);
     }
 
     /** Returns what helps to understand a failure. */

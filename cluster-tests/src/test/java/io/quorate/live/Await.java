@@ -16,6 +16,7 @@ public final class Await {
     static final int PATIENCE = Integer.getInteger("live.patience", 1);
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long SLOW_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
 
     /** A condition. An exception means that it does not hold yet. */
     public interface Condition {
@@ -26,6 +27,15 @@ public final class Await {
 
     /** Waits for the condition. After {@code limit} it fails with the description, the last exception and the nodes' logs. */
     public static void until(String what, Duration limit, Condition condition) {
+        poll(what, limit, POLL_NANOS, condition);
+    }
+
+    /** As {@link #until}, for a condition that is costly to check. */
+    public static void slowly(String what, Duration limit, Condition condition) {
+        poll(what, limit, SLOW_POLL_NANOS, condition);
+    }
+
+    private static void poll(String what, Duration limit, long pauseNanos, Condition condition) {
         Exception last = null;
         long deadline = System.nanoTime() + PATIENCE * limit.toNanos();
         boolean inTime;
@@ -40,7 +50,7 @@ public final class Await {
             } catch (Exception notYet) {
                 last = notYet;
             }
-            LockSupport.parkNanos(POLL_NANOS);
+            LockSupport.parkNanos(pauseNanos);
         } while (inTime);
         fail(
                 "waited " + PATIENCE * limit.toSeconds() + " s until " + what
