@@ -78,9 +78,16 @@ final class Copies {
                         .max(NEWER);
     }
 
-    /** The highest offset that any survivor knows to be committed. */
+    /**
+     * The highest offset that a survivor knows to be committed, with the records that the best log has there. A log that
+     * ends in the same term is a part of the best one. Any other survivor counts only if it has seen no later term: a
+     * later leader may have committed older entries in place of those of the best log (paper, figure 8).
+     */
     long committedOffset() {
+        long lastTerm = best().map(copy -> copy.log().getLastTerm()).orElse(0L);
         return all.stream()
+                .filter(copy ->
+                        copy.log().getLastTerm() == lastTerm || copy.log().getTerm() <= lastTerm)
                 .mapToLong(copy -> copy.log().getCommittedOffset())
                 .max()
                 .orElse(0);
