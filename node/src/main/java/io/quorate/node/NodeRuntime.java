@@ -198,6 +198,10 @@ public final class NodeRuntime {
      * @param onNoted runs on any thread
      */
     public void noteCommitted(Runnable onNoted) {
+        if (started().isHalted()) {
+            onNoted.run();
+            return;
+        }
         ClusterView view = api().view();
         seams.readExecutor().execute(() -> {
             try {

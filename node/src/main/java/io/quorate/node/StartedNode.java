@@ -201,6 +201,10 @@ final class StartedNode implements Transport.Receiver {
         return directory;
     }
 
+    boolean isHalted() {
+        return loop.halted();
+    }
+
     long droppedMessages() {
         return droppedMessages;
     }

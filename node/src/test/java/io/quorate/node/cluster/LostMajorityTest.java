@@ -254,6 +254,26 @@ class LostMajorityTest {
         assertSays(plan(3), "orders/0: may lack records from offset 2");
     }
 
+    @Test
+    @DisplayName("notes nothing at the stop of a node that a bug has halted, and lets the stop go on at once")
+    void haltedNode() {
+        cluster = new VirtualCluster(1);
+        boolean[] halted = {false};
+        VirtualNode node = cluster.node(1);
+        node.onFatal = bug -> halted[0] = true;
+        node.start();
+        cluster.awaitReady();
+        node.runtime().leave(() -> {
+            throw new IllegalStateException("a bug");
+        });
+        cluster.await("the halt", () -> halted[0]);
+
+        boolean[] noted = {false};
+        node.runtime().noteCommitted(() -> noted[0] = true);
+
+        assertTrue(noted[0]);
+    }
+
     /** Fills a segment, so that a start does not read the record that rots in it. */
     private void appendSealed() {
         for (int batch = 0; batch < 8; batch++) {
