@@ -20,8 +20,7 @@ while true; do
             '{'*) refusal=$line ;; # The request itself is refused.
             '') # Only an empty line completes an event. A broken connection may have cut off the last one.
                 [[ $event != refusal ]] || refusal=$data
-                IFS=: read -r group offset _ <<<"$id" # The rest of the id is a generation.
-                [[ $event != record || -z $data ]] || printf '{"position":"%s",%s\n' "$group:$offset" "${data#\{}"
+                [[ $event != record || -z $data ]] || printf '{"position":"%s",%s\n' "$id" "${data#\{}"
                 position=$id event=record data=''
                 ;;
         esac

@@ -131,7 +131,13 @@ class RestoredHistoryTest {
         consumer = client.consumer(TOPIC, ConsumerConfig.DEFAULT);
         lost = take(4, () -> consumer.poll(POLL)).get(3).checkpointWithGeneration();
         token = client.session().token();
-        eventIds = ids(get(FOLLOW + "?maxRecords=4").body());
+        eventIds = ids(get(FOLLOW + "?maxRecords=4&lastGeneration=0").body());
+        assertEquals(
+                eventIds.stream()
+                        .map(id -> id.replaceFirst("^(\\d+:\\d+).*", "$1"))
+                        .toList(),
+                ids(get(FOLLOW + "?maxRecords=4").body()),
+                "an id has a generation only on request");
         cursors = ids(get(WHOLE_TOPIC + "?follow=true&maxRecords=4").body());
         kafka = kafkaConsumer("none");
         kafka.seek(FOR_KAFKA, 0);

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * Sends records as JSON lines or, if the read follows the log, as server-sent events. The next piece is made only when
  * the client has taken the last one. HTTP loop only.
  *
- * <p>The id of an event is the position after it: the partition's group id, the next offset, and the generation of the
- * record before that if it is known. So a client that resumes notices a topic that was created again, or restored.
+ * <p>The id of an event is the position after it: the partition's group id, the next offset, and on request the
+ * generation of the record before that. So a client that resumes notices a topic that was created again, or restored.
  */
 public final class RecordStream extends StreamedResponse implements ResumingRead.Sink {
     private static final Shape RECORD = Shape.of(ReadRecord.getDescriptor());
@@ -44,7 +44,7 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
     /** For the next id; 0 if unknown. */
     private long lastGeneration;
 
-    /** False while the cluster may have nodes that refuse an id with a generation. */
+    /** Only on request, since programs split an id in two, and only once all nodes take such an id. */
     private boolean namesGenerations;
 
     public RecordStream(Exchange exchange, NodeCalls calls, ReadRequest request) {
@@ -78,9 +78,12 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
                     "must be the id of an event, such as 7:42, not " + BadInputException.quoted(id)
                             + "; to start at an offset, use ?offset=42");
         }
-        request.setGroupId(Long.parseLong(position.group(1)))
-                .setOffset(Long.parseLong(position.group(2)))
-                .setLastGeneration(position.group(3) == null ? 0 : Long.parseLong(position.group(3)));
+        request.setGroupId(Long.parseLong(position.group(1))).setOffset(Long.parseLong(position.group(2)));
+        if (position.group(3) != null) {
+            request.setLastGeneration(Long.parseLong(position.group(3)));
+        } else if (request.hasLastGeneration()) {
+            request.setLastGeneration(0);
+        }
     }
 
     private void onDescribed(Topic topic) {
@@ -110,7 +113,7 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
         }
         JsonOutput piece = new JsonOutput();
         boolean first = !hasBegun();
-        namesGenerations |= response.hasLastGeneration();
+        namesGenerations |= request.hasLastGeneration() && response.hasLastGeneration();
         if (response.getRecordsCount() == 0) {
             lastGeneration = ResumingRead.generationAfter(response, lastGeneration);
         }
