@@ -78,8 +78,8 @@ public final class DirectoryAdvice {
      * volume that is not mounted. A readmission shuts that directory out for good.
      */
     public static String afterLostDisk(int node) {
-        return "if its own data directory still exists, put that back; otherwise " + readmit(String.valueOf(node))
-                + " makes it a new member";
+        return "if its own data directory still exists, put that back, but not after `quorate recover`; otherwise "
+                + readmit(String.valueOf(node)) + " makes it a new member";
     }
 
     /** For a node with peers whose directory goes on without its journal. */

@@ -122,6 +122,14 @@ class LostMajorityTest {
         cluster.run(1_000);
     }
 
+    /** As {@code cluster status} merges it from the nodes that run. */
+    private Health health() {
+        ClusterSnapshot seen = ClusterSnapshot.of(cluster.running().stream()
+                .map(node -> ViewCodec.toProto(node.api().view(), "", ""))
+                .toList());
+        return new ClusterDiagnosis(seen, 10).health(List.of());
+    }
+
     private String whyOut(int node) {
         return cluster.node(node).api().view().metadata().failure();
     }
@@ -200,9 +208,7 @@ class LostMajorityTest {
 
         recover(plan(2, 3), 1);
 
-        ClusterSnapshot seen = ClusterSnapshot.of(
-                List.of(ViewCodec.toProto(cluster.node(1).api().view(), "", "")));
-        Health health = new ClusterDiagnosis(seen, 10).health(List.of());
+        Health health = health();
         assertEquals(Health.Level.DEGRADED, health.level(), health::toString);
         assertTrue(health.toString().contains("under-replicated"), health::toString);
     }
@@ -479,6 +485,7 @@ class LostMajorityTest {
         assertEquals(generation, cluster.append(orders, VirtualCluster.plain("d")).generation);
         assertTrue(cluster.node(1).api().view().warnings().toString().contains("nodes [2, 3] are ignored"));
         assertTrue(cluster.change(new ClusterChange.ReadmitNode(2)).isRefused());
+        assertEquals(Health.Level.DEGRADED, health().level(), health()::toString);
         cluster.running().forEach(VirtualNode::crash);
         cluster.node(2).start();
         cluster.node(3).start();

@@ -304,7 +304,8 @@ public record ClusterSnapshot(
                 if (answer.getNodeId() == id) {
                     answered = true;
                 } else {
-                    hasWitness = true;
+                    // A node that is not admitted may be ignored on purpose, as after a recovery.
+                    hasWitness |= answer.getMetadata().getRole() != ReplicaRole.REPLICA_ROLE_FAILED;
                     heardByPeer |= answer.getNodesList().stream()
                             .anyMatch(node -> node.getNodeId() == id && node.getState() == NodeState.NODE_STATE_UP);
                 }
