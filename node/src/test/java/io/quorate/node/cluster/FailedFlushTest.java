@@ -19,9 +19,11 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.seam.PeerMessage;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -34,6 +36,13 @@ class FailedFlushTest {
     private final VirtualCluster cluster = VirtualCluster.started(3);
     private final TopicPartition orders = cluster.topic("orders");
     private final long group = groupOf(orders);
+
+    /** A new cluster starts its journals only when it has raised its feature level, and takes appends before that. */
+    @BeforeEach
+    void awaitJournals() {
+        cluster.await("all nodes have a journal", () -> cluster.all().stream()
+                .allMatch(node -> node.disk().exists(Path.of("/data/journal/1"))));
+    }
 
     /** A partition that has the disk to itself is flushed to its own files, from its second append on. */
     private void bypassJournal() {
