@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.recovery;
 
+import io.quorate.internal.v1.CommittedOffset;
 import io.quorate.internal.v1.CommittedOffsets;
 import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.io.Disk;
@@ -9,6 +10,7 @@ import io.quorate.node.cluster.admission.CheckedFile;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * Notes at a clean stop how far each partition was committed. No log shows that: its last entries may come from a leader
@@ -41,17 +43,19 @@ public final class CommittedFile {
             }
         }
         if (!offsets.equals(before)) {
-            file.replace(
-                    CommittedOffsets.newBuilder().putAllOffsets(offsets).build().toByteArray());
+            CommittedOffsets.Builder content = CommittedOffsets.newBuilder();
+            offsets.forEach((groupId, offset) ->
+                    content.addOffsetsBuilder().setGroupId(groupId).setOffset(offset));
+            file.replace(content.build().toByteArray());
         }
     }
 
     /** By group id. A damaged file proves nothing, like a missing one. */
     Map<Long, Long> read() {
         try {
-            return file.read(CommittedOffsets::parseFrom)
-                    .map(CommittedOffsets::getOffsetsMap)
-                    .orElse(Map.of());
+            return file.read(CommittedOffsets::parseFrom).stream()
+                    .flatMap(content -> content.getOffsetsList().stream())
+                    .collect(Collectors.toMap(CommittedOffset::getGroupId, CommittedOffset::getOffset, Math::min));
         } catch (CorruptLogException damaged) {
             return Map.of();
         }
