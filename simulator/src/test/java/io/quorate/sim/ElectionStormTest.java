@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.sim.fault.ElectionStorm;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("simulation")
 @DisplayName("Hundreds of groups on slow disks")
 class ElectionStormTest {
     /** The mutant E83 runs with 600 groups, so the unchanged code must pass at that size too. */

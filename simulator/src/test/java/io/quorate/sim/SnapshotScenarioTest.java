@@ -23,6 +23,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The chosen seeds have trimming clients, small segments, and leaders that wait only briefly for a silent replica.
  */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("simulation")
 @DisplayName("A simulated cluster whose logs are trimmed")
 class SnapshotScenarioTest {
     private static final int FAULTY_MILLIS = 9_000;

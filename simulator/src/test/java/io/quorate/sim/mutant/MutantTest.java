@@ -70,7 +70,7 @@ class MutantTest {
     }
 
     @TestFactory
-    @DisplayName("can apply and compile every mutant")
+    @DisplayName("can apply every mutant")
     Stream<DynamicTest> everyMutantApplies() {
         return Mutant.all().stream()
                 .map(mutant -> DynamicTest.dynamicTest(mutant.toString(), () -> {
@@ -79,10 +79,18 @@ class MutantTest {
                     assertTrue(
                             mutant.by().properties().containsAll(mutant.breaks()),
                             () -> "unknown to " + mutant.by() + ": " + mutant.breaks());
-                    if (mutant.isApplicable()) {
-                        assertFalse(MutantCompiler.compile(mutant).isEmpty());
-                    }
                 }));
+    }
+
+    @TestFactory
+    @Tag("mutants")
+    @DisplayName("can compile every mutant")
+    Stream<DynamicTest> everyMutantCompiles() {
+        return Mutant.all().stream()
+                .filter(Mutant::isApplicable)
+                .map(mutant -> DynamicTest.dynamicTest(
+                        mutant.toString(),
+                        () -> assertFalse(MutantCompiler.compile(mutant).isEmpty())));
     }
 
     @Test
