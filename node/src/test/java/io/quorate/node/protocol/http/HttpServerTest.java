@@ -9,11 +9,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.protocol.http.exchange.HttpLimits;
+import io.quorate.node.protocol.rpc.TopicCursor;
 import io.quorate.node.testing.Await;
 import io.quorate.v1.AppendResponse;
+import io.quorate.v1.DescribeTopicResponse;
+import io.quorate.v1.ReadResponse;
+import io.quorate.v1.Topic;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
@@ -112,7 +118,34 @@ class HttpServerTest {
         node = new ScriptedNode();
 
         assertResponse(node.send("GET /", "A: b\r\n".repeat(100) + "A: b"), 431, "the limit is 100");
-        assertResponse(node.send("GET /", "A: b\r\n".repeat(2_000) + "A: b"), 431, "limit of 8192 bytes");
+        assertResponse(node.send("GET /", "A: b\r\n".repeat(5_000) + "A: b"), 431, "limit of 24576 bytes");
+    }
+
+    @Test
+    @DisplayName("takes the cursor of 1,000 busy partitions in the address and a header at once, and sends one back")
+    void longestCursor() throws Exception {
+        node = new ScriptedNode();
+        int partitions = MetadataLimits.MAX_PARTITIONS_PER_TOPIC;
+        long offset = 30_000_000_000L;
+        Topic.Builder topic = Topic.newBuilder().setName("demo");
+        TopicCursor cursor = TopicCursor.parse("", "demo", 1, partitions);
+        for (int partition = 0; partition < partitions; partition++) {
+            topic.addPartitionsBuilder().setPartition(partition).setGroupId(1 + partition);
+            cursor.set(partition, offset, Breaks.JUMP + partition);
+        }
+        String text = cursor.toText();
+
+        Socket socket = node.send(
+                "GET /v1/topics/demo/records?consistency=local&partitions=0&cursor=" + text, "Last-Event-ID: " + text);
+        node.nextCall()
+                .respond(DescribeTopicResponse.newBuilder().setTopic(topic).build());
+        node.nextCall()
+                .respond(ReadResponse.newBuilder()
+                        .setHighWatermark(offset)
+                        .setLastGeneration(Breaks.JUMP)
+                        .build());
+
+        assertResponse(socket, 200, "Quorate-Cursor: " + text);
     }
 
     @Test

@@ -15,7 +15,12 @@ import java.time.Duration;
  */
 public record HttpLimits(
         int connections, int bodyBytes, long memoryBytes, Duration clientWait, Duration leaderWait, Duration silence) {
-    public static final int HEADER_BYTES = 8 << 10;
+    /**
+     * The address and headers. A cursor of 1,000 busy partitions has 11,000 characters, and a browser that resumes sends
+     * two: the first in the address, and the latest in a header.
+     */
+    public static final int HEADER_BYTES = 24 << 10;
+
     public static final int HEADERS = 100;
 
     /** A body may be twice as large as a batch, which leaves room for base64 and for the names of fields. */
