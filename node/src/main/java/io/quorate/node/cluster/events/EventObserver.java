@@ -63,7 +63,11 @@ public final class EventObserver implements ReplicaObserver {
     public void onOpened(long groupId, NodeId member, Membership membership) {
         vacant.put(groupId, new Vacancy(clock.nanoTime(), ""));
         recorder.record(
-                EventKind.REPLICA_OPENED, groupId, 0, 0, names.apply(groupId) + ", voters " + membership.voters());
+                EventKind.REPLICA_OPENED,
+                groupId,
+                0,
+                0,
+                names.apply(groupId) + ", voters " + MemberId.readable(membership.voters()));
     }
 
     @Override
@@ -177,7 +181,7 @@ public final class EventObserver implements ReplicaObserver {
         Lead lost = led.remove(groupId);
         if (lost != null) {
             EventFacts facts = EventFacts.because(cause).lasting(clock.nanoTime() - lost.sinceNanos());
-            recorder.record(EventKind.LEADERSHIP_LOST, groupId, lost.generation(), 0, detail, facts);
+            recorder.record(EventKind.LEADERSHIP_LOST, groupId, lost.generation(), 0, MemberId.readable(detail), facts);
         }
         return lost != null;
     }
@@ -231,7 +235,7 @@ public final class EventObserver implements ReplicaObserver {
     private void record(EventKind kind, long groupId, RaftEvent event, int peer, String detail, EventFacts facts) {
         // Raft uses member ids, but operators know node ids.
         int node = peer == 0 ? 0 : MemberId.node(new NodeId(peer)).value();
-        recorder.record(kind, groupId, event.term(), node, detail, facts);
+        recorder.record(kind, groupId, event.term(), node, MemberId.readable(detail), facts);
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.quorate.node.replication.group;
 
 import io.quorate.raft.log.NodeId;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
@@ -26,6 +27,9 @@ public final class MemberId {
     private static final NodeId[] USUAL =
             IntStream.rangeClosed(1, 64).mapToObj(NodeId::new).toArray(NodeId[]::new);
 
+    /** A member of a later tenure, as Raft prints it. */
+    private static final Pattern PRINTED = Pattern.compile("\\bn([0-9]{5,10})\\b");
+
     private MemberId() {}
 
     /**
@@ -47,5 +51,16 @@ public final class MemberId {
 
     public static int tenure(NodeId member) {
         return member.value() >>> NODE_BITS;
+    }
+
+    /**
+     * Words a member, a membership or a reason of Raft for operators, who know only nodes: "n65538" becomes "n2 (tenure
+     * 1)". It is not for texts with the name of a topic.
+     */
+    public static String readable(Object ofRaft) {
+        return PRINTED.matcher(ofRaft.toString()).replaceAll(found -> {
+            long id = Long.parseLong(found.group(1));
+            return id <= MAX_NODE ? found.group() : "n" + (id & MAX_NODE) + " (tenure " + (id >>> NODE_BITS) + ")";
+        });
     }
 }

@@ -154,7 +154,7 @@ final class RepairSource {
                             "{}: {} hands over to {}: node {} needs a new generation to repair its log",
                             replica.name(),
                             self,
-                            best.follower(),
+                            MemberId.readable(best.follower()),
                             from.value());
                     replica.handOver(best.follower());
                 });

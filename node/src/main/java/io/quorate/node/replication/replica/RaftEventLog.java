@@ -4,6 +4,7 @@ package io.quorate.node.replication.replica;
 import io.quorate.logstore.Damage;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.Clock;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.NodeId;
@@ -84,13 +85,18 @@ final class RaftEventLog {
                     name,
                     self,
                     follower.term(),
-                    follower.reason());
+                    MemberId.readable(follower.reason()));
         } else if (event instanceof RaftEvent.FollowsLeader follows) {
-            LOG.info("{}: {} follows {} in generation {}", name, self, follows.leader(), follows.term());
+            LOG.info(
+                    "{}: {} follows {} in generation {}",
+                    name,
+                    self,
+                    MemberId.readable(follows.leader()),
+                    follows.term());
         } else if (event instanceof RaftEvent.TransferStarted transfer) {
-            LOG.info("{}: {} hands over to {}", name, self, transfer.target());
+            LOG.info("{}: {} hands over to {}", name, self, MemberId.readable(transfer.target()));
         } else if (event instanceof RaftEvent.TransferAborted transfer) {
-            LOG.info("{}: {} remains the leader: {}", name, self, transfer.reason());
+            LOG.info("{}: {} remains the leader: {}", name, self, MemberId.readable(transfer.reason()));
         } else if (event instanceof RaftEvent.TermGivenUp given) {
             LOG.warn(
                     "{}: {} continues in generation {}: its disk had generation {}, after which no election is possible",
@@ -102,7 +108,7 @@ final class RaftEventLog {
             LOG.error(
                     "{}: {} needs a snapshot of {} bytes but the limit is {}: it cannot catch up",
                     name,
-                    snapshot.follower(),
+                    MemberId.readable(snapshot.follower()),
                     snapshot.bytes(),
                     snapshot.maxBytes());
         } else if (event instanceof RaftEvent.LogTruncated truncated) {
