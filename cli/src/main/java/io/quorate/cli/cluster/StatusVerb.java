@@ -99,7 +99,7 @@ public final class StatusVerb extends ClientVerb {
         }
         terminal().println("");
         Builds.difference(cluster.nodes()).ifPresent(terminal()::say);
-        cluster.upgrade().describe(cluster.nodes()).ifPresent(terminal()::say);
+        cluster.describeUpgrade().ifPresent(terminal()::say);
         ClockText.leap(cluster.nodes()).ifPresent(terminal()::say);
     }
 
@@ -200,7 +200,7 @@ public final class StatusVerb extends ClientVerb {
                 "metadata", groupJson(cluster.metadata()),
                 "partitions", partitions,
                 "featureLevel", cluster.upgrade().level(),
-                "upgrade", cluster.upgrade().describe(cluster.nodes()).orElse(""),
+                "upgrade", cluster.describeUpgrade().orElse(""),
                 "builds", Builds.difference(cluster.nodes()).orElse(""));
     }
 

@@ -373,12 +373,12 @@ class HealthTest {
         assertEquals(
                 "upgrade under way: feature level 0 of 1; waits for node 2 to run the latest release, node 3 to run the"
                         + " latest release",
-                halfWay.upgrade().describe(halfWay.nodes()).orElseThrow());
+                halfWay.describeUpgrade().orElseThrow());
         assertEquals(Health.Level.HEALTHY, Health.of(halfWay).level());
         assertEquals(
                 "upgrade under way: feature level 0 of 1; waits for node 3 to be up",
-                oneDown.upgrade().describe(oneDown.nodes()).orElseThrow());
-        assertTrue(done.upgrade().describe(done.nodes()).isEmpty());
+                oneDown.describeUpgrade().orElseThrow());
+        assertTrue(done.describeUpgrade().isEmpty());
     }
 
     @Test

@@ -331,8 +331,8 @@ class DiagnosisTest {
                         "no such topic, but the nodes may be outdated",
                         new World().withoutTopic().withoutRegistryLeader().down(3),
                         How.OUTAGE,
-                        List.of(Cause.UNKNOWN_TOPIC),
-                        List.of("the registry of topics has no leader now")),
+                        List.of(Cause.REGISTRY_WITHOUT_LEADER),
+                        List.of("no node can tell whether demo exists", "ask again")),
                 new Case(
                         "a deleted topic",
                         new World()

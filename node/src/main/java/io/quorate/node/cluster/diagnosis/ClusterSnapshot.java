@@ -180,6 +180,11 @@ public record ClusterSnapshot(
         }
     }
 
+    /** Why an upgrade waits. Empty without a quorum, since a restarted node does not know the level in use then. */
+    public Optional<String> describeUpgrade() {
+        return metadata.hasQuorum() ? upgrade.describe(nodes) : Optional.empty();
+    }
+
     public Optional<NodeView> node(int id) {
         return nodes.stream().filter(node -> node.id() == id).findFirst();
     }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.diagnosis;
 
+import io.quorate.node.api.DirectoryAdvice;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
 import io.quorate.node.cluster.diagnosis.Finding.Cause;
 import io.quorate.node.cluster.diagnosis.Finding.Severity;
 import io.quorate.node.text.ShellWords;
@@ -20,7 +22,7 @@ public final class TopicDiagnosis {
     public static List<Explanation> of(Evidence evidence, String name, OptionalInt partition) {
         Optional<Topic> topic = evidence.topic(name);
         if (topic.isEmpty()) {
-            return List.of(missing(evidence, name));
+            return List.of(undecided(evidence, name).orElseGet(() -> missing(evidence, name)));
         }
         List<Explanation> explanations = new ArrayList<>();
         for (Partition each : topic.get().getPartitionsList()) {
@@ -31,25 +33,47 @@ public final class TopicDiagnosis {
         if (explanations.isEmpty()) {
             int last = topic.get().getPartitionsCount() - 1;
             String sentence = "topic " + name + " has partitions 0 to " + last + ", not " + partition.getAsInt();
-            return List.of(alone(
-                    name + "/" + partition.getAsInt(),
-                    new Finding(
-                            Cause.UNKNOWN_PARTITION,
-                            Severity.OUTAGE,
-                            sentence,
-                            List.of(),
-                            "`quorate topic alter " + ShellWords.name(name, "--partitions N") + "` adds some")));
+            String subject = name + "/" + partition.getAsInt();
+            return List.of(undecided(evidence, subject)
+                    .orElseGet(() -> alone(
+                            subject,
+                            new Finding(
+                                    Cause.UNKNOWN_PARTITION,
+                                    Severity.OUTAGE,
+                                    sentence,
+                                    List.of(),
+                                    "`quorate topic alter " + ShellWords.name(name, "--partitions N")
+                                            + "` adds some"))));
         }
         return explanations;
     }
 
-    private static Explanation missing(Evidence evidence, String name) {
-        List<String> facts = new ArrayList<>();
-        facts.add("asked: "
-                + PartitionEvidence.names(List.copyOf(evidence.answers().keySet())));
-        if (!evidence.cluster().metadata().hasLeader()) {
-            facts.add("the registry of topics has no leader now: these nodes may not know a new topic yet");
+    /** A restarted node applies the registry only when that has a leader. Until then it may know no topic at all. */
+    private static Optional<Explanation> undecided(Evidence evidence, String subject) {
+        GroupView registry = evidence.cluster().metadata();
+        if (registry.hasLeader()) {
+            return Optional.empty();
         }
+        return Optional.of(alone(
+                subject,
+                new Finding(
+                        Cause.REGISTRY_WITHOUT_LEADER,
+                        Severity.OUTAGE,
+                        "no node can tell whether " + subject + " exists: the registry of topics has no leader now",
+                        List.of(asked(evidence)),
+                        registry.hasQuorum()
+                                ? "ask again; an election usually takes less than a second"
+                                : "bring back the nodes that `quorate cluster status` names; "
+                                        + DirectoryAdvice.AFTER_LOST_MAJORITY)));
+    }
+
+    private static String asked(Evidence evidence) {
+        return "asked: "
+                + PartitionEvidence.names(List.copyOf(evidence.answers().keySet()));
+    }
+
+    private static Explanation missing(Evidence evidence, String name) {
+        List<String> facts = new ArrayList<>(List.of(asked(evidence)));
         Optional<Located> deleted = deletion(evidence, name);
         if (deleted.isPresent()) {
             facts.add(evidence.describe(deleted.get()));

@@ -48,7 +48,7 @@ public record Upgrade(int level, Map<Integer, Integer> known) {
     }
 
     /** The reason why the upgrade is waiting; empty if it is complete, or about to be. */
-    public Optional<String> describe(List<NodeView> nodes) {
+    Optional<String> describe(List<NodeView> nodes) {
         if (level >= latest()) {
             return Optional.empty();
         }

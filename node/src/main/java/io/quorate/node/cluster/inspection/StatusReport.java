@@ -117,9 +117,7 @@ final class StatusReport {
         tally.zones.ifPresent(zones -> zones.findings()
                 .forEach(finding -> all.add(DiagnosisCodec.toProto(finding).build())));
         ClockText.leap(cluster.nodes()).ifPresent(text -> all.add(note(Cause.CLOCKS_LEAPT, Severity.WARNING, text)));
-        cluster.upgrade()
-                .describe(cluster.nodes())
-                .ifPresent(text -> all.add(note(Cause.UPGRADE_WAITS, Severity.INFO, text)));
+        cluster.describeUpgrade().ifPresent(text -> all.add(note(Cause.UPGRADE_WAITS, Severity.INFO, text)));
         Builds.difference(cluster.nodes()).ifPresent(text -> all.add(note(Cause.BUILDS_DIFFER, Severity.INFO, text)));
         round.older()
                 .forEach(node -> all.add(note(
