@@ -6,12 +6,20 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
+import io.quorate.internal.v1.StoredLife;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.io.NioDisk;
+import io.quorate.node.cluster.admission.KnownPeers;
+import io.quorate.node.cluster.admission.KnownPeersFile;
+import io.quorate.node.cluster.admission.LifeFile;
+import io.quorate.raft.log.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
+import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -56,6 +64,31 @@ class NodeAdoptVerbTest {
             assertEquals(5, cli.run("node", "adopt", "node").exitCode());
             assertTrue(running.stamps().isOutdated());
         }
+    }
+
+    @Test
+    @DisplayName("quotes a path with a space in the command that it advises")
+    void quotes() {
+        try (DataDirectory running = DataDirectory.open(new NioDisk(), directory.resolve("my node"), "demo", 2, 1)) {
+            String said = cli.run("node", "adopt", "my node").err();
+
+            assertTrue(said.contains("quorate log verify '" + running.root() + "'"), said);
+        }
+    }
+
+    @Test
+    @DisplayName("refuses a directory from before a recovery, and says what to do instead")
+    void superseded() {
+        Path node = directory.resolve("node");
+        new KnownPeersFile(new NioDisk(), node)
+                .write(new KnownPeers(OptionalInt.of(0), List.of(new NodeId(2)), new TreeMap<>()));
+        new LifeFile(new NioDisk(), node)
+                .write(StoredLife.newBuilder().setSupersededBy(1).build());
+
+        Ran ran = cli.run("node", "adopt", "node");
+
+        assertEquals(5, ran.exitCode(), ran.toString());
+        assertTrue(ran.err().contains("`quorate node readmit 2`"), ran.err());
     }
 
     @Test

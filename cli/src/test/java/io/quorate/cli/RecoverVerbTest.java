@@ -2,6 +2,7 @@
 package io.quorate.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
@@ -84,12 +85,17 @@ class RecoverVerbTest {
         assertSays(4, "not a node's data directory", cli.run("recover", "inspect", "node/groups/0"));
         assertSays(5, "has no report", cli.run("recover", "plan", "notes"));
         assertSays(1, "missing", cli.run("recover", "plan", "missing"));
+        assertSays(2, "with commas", cli.run("recover", "plan", "--gone", "2", "3", "notes"));
+        assertSays(2, "with commas", cli.run("recover", "plan", "--gone", "2,", "3", "notes"));
         assertSays(5, "no recovery is unfinished", cli.run("recover", "apply", "node"));
         try (DataDirectory running = open()) {
             assertSays(
                     5,
                     "must be stopped",
                     cli.run("recover", "inspect", running.root().toString()));
+            Ran refused = cli.run("recover", "apply", "node");
+            assertSays(5, "a node is running", refused);
+            assertFalse(refused.err().contains("a copy"), refused.err());
         }
     }
 }

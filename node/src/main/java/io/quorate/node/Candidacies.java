@@ -98,7 +98,7 @@ final class Candidacies {
                 directory.incarnation(),
                 new Admission.Admitted(known.admission().getAsInt(), known.founders()),
                 stamps,
-                seams.dataDirectory().toString(),
+                seams.dataDirectory(),
                 contacts.others());
     }
 

@@ -91,7 +91,7 @@ final class FounderWatch {
     }
 
     private SecondCluster secondCluster(List<NodeId> outsiders, boolean lasts) {
-        return new SecondCluster(settings.nodeId(), directory.toString(), outsiders, lasts);
+        return new SecondCluster(settings.nodeId(), directory, outsiders, lasts);
     }
 
     private static List<Integer> ids(List<NodeId> nodes) {

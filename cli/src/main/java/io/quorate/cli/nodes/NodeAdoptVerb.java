@@ -10,6 +10,7 @@ import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.NioDisk;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.cluster.recovery.Adoption;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.wire.text.FileKind;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
@@ -53,12 +54,16 @@ final class NodeAdoptVerb extends Verb {
                     "node " + owner.nodeId() + " of cluster '" + owner.clusterId() + "' continues with the data in "
                             + path);
             return ExitCode.OK;
+        } catch (RecoveryRefusedException e) {
+            throw new CliException(
+                    ExitCode.PRECONDITION, "CHANGE_REFUSED", String.valueOf(e.getMessage()), e.cure(), e);
         } catch (StorageException e) {
             throw new CliException(
                     ExitCode.PRECONDITION,
                     "DATA_DIRECTORY",
                     e.getMessage(),
-                    "the node must be stopped, and its directory complete: check it with quorate log verify " + path,
+                    "the node must be stopped, and its directory complete: check it with quorate log verify "
+                            + DirectoryAdvice.word(path),
                     e);
         }
     }

@@ -2,9 +2,11 @@
 package io.quorate.cli.recover;
 
 import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Recovery;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -36,7 +38,21 @@ final class RecoverPlanVerb extends RecoveryStep {
     @Override
     void run() throws IOException {
         Plan plan = Recovery.plan(
-                read(reports), new TreeSet<>(gone), new SecureRandom().nextLong(), System.currentTimeMillis());
+                readReports(), new TreeSet<>(gone), new SecureRandom().nextLong(), System.currentTimeMillis());
         print(plan.describe(), plan.line());
+    }
+
+    private String readReports() throws IOException {
+        try {
+            return read(reports);
+        } catch (NoSuchFileException missing) {
+            String name = String.valueOf(Path.of(missing.getFile()).getFileName());
+            if (gone.isEmpty() || !name.matches("[0-9][0-9,]*")) {
+                throw missing;
+            }
+            throw CliException.usage(
+                    "there is no report " + name,
+                    "if that is a node, join the nodes of --gone with commas and without spaces");
+        }
     }
 }

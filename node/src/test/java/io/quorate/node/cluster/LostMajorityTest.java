@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.internal.v1.StoredLife;
 import io.quorate.logstore.DirectoryInspection;
 import io.quorate.logstore.LogInspection;
 import io.quorate.logstore.sim.SimulatedCrash;
@@ -14,12 +16,17 @@ import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.EventKind;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.VirtualCluster.Append;
+import io.quorate.node.cluster.admission.LifeFile;
 import io.quorate.node.cluster.diagnosis.ClusterDiagnosis;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.Evidence;
+import io.quorate.node.cluster.diagnosis.Explanation;
 import io.quorate.node.cluster.diagnosis.Health;
+import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Plan.Verdict;
 import io.quorate.node.cluster.recovery.Recovery;
@@ -33,8 +40,11 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -44,6 +54,8 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A cluster that has lost its majority")
 class LostMajorityTest {
@@ -52,6 +64,7 @@ class LostMajorityTest {
 
     private VirtualCluster cluster;
     private TopicPartition orders;
+    private long plans;
 
     private void start(int nodes) {
         cluster = VirtualCluster.started(nodes);
@@ -79,13 +92,20 @@ class LostMajorityTest {
         return Recovery.inspect(cluster.node(node).disk(), DATA).orElseThrow().line();
     }
 
+    private String summary(int node) {
+        return Recovery.inspect(cluster.node(node).disk(), DATA)
+                .orElseThrow()
+                .summary()
+                .toString();
+    }
+
     private Plan plan(Integer... gone) {
         String reports = cluster.all().stream()
                 .map(node -> node.id().value())
                 .filter(node -> !List.of(gone).contains(node))
                 .map(this::report)
                 .collect(Collectors.joining("\n"));
-        return Plan.parse(Recovery.plan(reports, Set.of(gone), cluster.nowMillis() << 1, cluster.currentTimeMillis())
+        return Plan.parse(Recovery.plan(reports, Set.of(gone), ++plans << 1, cluster.currentTimeMillis())
                 .line());
     }
 
@@ -211,6 +231,40 @@ class LostMajorityTest {
         Health health = health();
         assertEquals(Health.Level.DEGRADED, health.level(), health::toString);
         assertTrue(health.toString().contains("under-replicated"), health::toString);
+    }
+
+    @Test
+    @DisplayName("neither calls a topic unknown nor reports an upgrade on a survivor that has restarted alone")
+    void restartedAlone() {
+        start(3);
+        stopAll();
+        cluster.node(1).start();
+        cluster.run(3_000);
+        Evidence evidence =
+                new Evidence(Map.of(1, ViewCodec.toProto(cluster.node(1).api().view(), "", "")), Map.of());
+
+        Explanation found =
+                TopicDiagnosis.of(evidence, "orders", OptionalInt.empty()).get(0);
+
+        assertAll(
+                () -> assertTrue(found.isOutage() && !found.isUnknown(), found::toString),
+                () -> assertTrue(found.findings().get(0).next().contains("`quorate recover --help`"), found::toString),
+                () -> assertEquals(Optional.empty(), evidence.cluster().describeUpgrade()));
+    }
+
+    @Test
+    @DisplayName("names the members of its new life by their nodes in its events")
+    void membersInEvents() {
+        start(3);
+        stopAll();
+
+        recover(plan(2, 3), 1);
+
+        String opened = cluster.events(1, EventKind.REPLICA_OPENED).toString();
+        assertTrue(opened.contains("voters [n1 (tenure 1)]"), opened);
+        replace(2);
+        String changes = cluster.events(1, EventKind.RAFT).toString();
+        assertTrue(changes.contains("n2 (tenure ") && !changes.contains("n6553"), changes);
     }
 
     @Test
@@ -391,6 +445,77 @@ class LostMajorityTest {
         assertEquals(2, batches().size());
     }
 
+    @ParameterizedTest(name = "a newer registry too: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName(
+            "takes the newer logs of a forgotten survivor in a second plan, though the first was applied to another")
+    void secondPlan(boolean hasLateTopic) {
+        start(5);
+        cluster.node(1).kill();
+        append("c");
+        if (hasLateTopic) {
+            groupIdOfNew("late");
+        }
+        cluster.run(200);
+        stopAll();
+        apply(plan(2, 3, 4, 5), 1);
+
+        Plan second = plan(3, 4, 5);
+        recover(second, 1, 2);
+
+        assertEquals(List.of(VirtualCluster.plain("a", "b"), VirtualCluster.plain("c")), batches());
+        assertEquals(
+                hasLateTopic,
+                second.groups().stream().anyMatch(group -> group.name().topic().equals("late")));
+    }
+
+    @Test
+    @DisplayName("keeps the records that a survivor has taken after the first plan, although another has a longer log")
+    void secondPlanAfterServing() {
+        start(5);
+        cluster.node(1).kill();
+        append("c");
+        append("d");
+        stopAll();
+        recover(plan(2, 3, 4, 5), 1);
+        append("new");
+        stopAll();
+
+        recover(plan(3, 4, 5), 1, 2);
+
+        assertEquals(List.of(VirtualCluster.plain("a", "b"), VirtualCluster.plain("new")), batches());
+    }
+
+    /** Each node of a restore computes the lowest generation by its own clock, so another node may lead in it. */
+    @Test
+    @DisplayName("does not take the entries of a leader in a node's lowest generation for those of a plan")
+    void leaderInLowestGeneration() {
+        start(5);
+        cluster.node(1).kill();
+        append("c");
+        long generation = VirtualCluster.marks(cluster.leader(orders), orders).generation();
+        stopAll();
+        StoredLife.Builder life = StoredLife.newBuilder();
+        life.getLifeBuilder().setGeneration(generation);
+        new LifeFile(cluster.node(2).disk(), DATA).write(life.build());
+
+        assertEquals(3, plan(3, 4, 5).groups().get(1).nextOffset());
+    }
+
+    @Test
+    @DisplayName("warns at an inspection of the logs that an earlier plan has set aside")
+    void setAsideBefore() {
+        start(5);
+        cluster.node(1).kill();
+        append("c");
+        stopAll();
+        assertFalse(summary(1).contains("set-aside"), summary(1));
+
+        apply(plan(3, 4, 5), 1);
+
+        assertTrue(summary(1).contains("no plan uses the logs in /data/set-aside"), summary(1));
+    }
+
     @Test
     @DisplayName("finishes a recovery after a crash at any disk operation, without the plan, and does not start before")
     void crashes() {
@@ -441,19 +566,21 @@ class LostMajorityTest {
         return hasCrashed;
     }
 
-    /** The node's report, and the entries of the logs that it has set aside. */
+    /** The node's report, and the entries of all its logs, also of those that it has set aside. */
     private String stateOf(int node) {
         SimulatedDisk disk = cluster.node(node).disk();
-        Set<String> aside = new TreeSet<>();
-        for (String name : disk.list(DATA.resolve("set-aside"))) {
-            try (DirectoryInspection kept = DirectoryInspection.find(
-                            disk, DATA.resolve("set-aside/" + name), Optional.empty())
-                    .orElseThrow()) {
+        Set<String> entries = new TreeSet<>();
+        List<Path> roots = new ArrayList<>(List.of(DATA));
+        disk.list(DATA.resolve("set-aside")).forEach(name -> roots.add(DATA.resolve("set-aside/" + name)));
+        for (Path root : roots) {
+            String place = root.equals(DATA) ? "used " : "aside ";
+            try (DirectoryInspection kept =
+                    DirectoryInspection.find(disk, root, Optional.empty()).orElseThrow()) {
                 for (long group : kept.groups()) {
                     kept.group(group).entries(1, Long.MAX_VALUE, true, new LogInspection.EntryVisitor() {
                         @Override
                         public boolean onEntry(LogInspection.StoredEntry entry) {
-                            aside.add(group + ":" + entry.index() + ":" + entry.isIntact());
+                            entries.add(place + group + ":" + entry.index() + ":" + entry.isIntact());
                             return true;
                         }
 
@@ -467,7 +594,7 @@ class LostMajorityTest {
                 throw new UncheckedIOException(e);
             }
         }
-        return report(node) + aside;
+        return report(node) + entries;
     }
 
     @Test
@@ -493,6 +620,24 @@ class LostMajorityTest {
         for (int node : List.of(2, 3)) {
             assertTrue(whyOut(node).contains("node 1 says that the cluster was recovered or restored"), whyOut(node));
         }
+    }
+
+    @Test
+    @DisplayName("refuses to adopt the directory of an old node that has met a survivor, but can be recovered from it")
+    void oldNodeAdopted() {
+        start(3);
+        stopAll();
+        recover(plan(2, 3), 1);
+        cluster.node(2).start();
+        cluster.run(3_000);
+        stopAll();
+        String before = report(2);
+
+        assertRefused("adopting it could stop the nodes that serve now", cluster.node(2)::adopt);
+
+        assertEquals(before, report(2));
+        recover(plan(1, 3), 2);
+        assertEquals(List.of(VirtualCluster.plain("a", "b")), batches());
     }
 
     @Test

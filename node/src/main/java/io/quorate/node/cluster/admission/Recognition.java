@@ -5,6 +5,7 @@ import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.cluster.admission.Admission.Admitted;
 import io.quorate.node.seam.PeerMessage.Standing;
 import io.quorate.raft.log.NodeId;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -47,13 +48,13 @@ public final class Recognition implements Candidacy {
             long incarnation,
             Admitted before,
             OwnStamps stamps,
-            String directory,
+            Path directory,
             Collection<NodeId> others) {
         this.self = self;
         this.incarnation = incarnation;
         this.before = before;
         this.stamps = stamps;
-        this.directory = directory;
+        this.directory = DirectoryAdvice.word(directory);
         this.others = new TreeSet<>(others);
     }
 

@@ -10,6 +10,7 @@ import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
 import io.quorate.node.api.Breaks;
+import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.KnownPeersFile;
 import io.quorate.node.cluster.admission.LifeCodec;
@@ -40,6 +41,7 @@ public final class Adoption {
      * @param directory the data directory of a stopped node
      * @return the cluster and node that own the directory; empty if it is not a data directory
      * @throws StorageException if the directory is in use or damaged, or the disk fails
+     * @throws RecoveryRefusedException if the node has learnt that its cluster went on without it
      */
     public static Optional<Owner> adopt(Disk disk, Path directory, long nowMillis) {
         return StoppedNode.open(disk, directory).map(opened -> {
@@ -47,6 +49,9 @@ public final class Adoption {
                 node.plan().checkNoneUnfinished();
                 KnownPeersFile file = node.peers();
                 KnownPeers known = file.read().orElse(KnownPeers.EMPTY);
+                if (known.admission().isPresent()) {
+                    checkNotSuperseded(node);
+                }
                 if (!known.outsiders().isEmpty()) {
                     file.write(known.withOutsiders(List.of()));
                 } else if (known.admission().isPresent()) {
@@ -65,9 +70,24 @@ public final class Adoption {
         });
     }
 
+    /** The next life would be the latest of all, and would stop the nodes of the life that has superseded this one. */
+    private static void checkNotSuperseded(StoppedNode node) {
+        int by = node.life().read().getSupersededBy();
+        if (by != 0) {
+            int id = node.id().value();
+            throw new RecoveryRefusedException(
+                    "node " + by + " has said that the cluster was recovered or restored, and this directory is from"
+                            + " before that; adopting it could stop the nodes that serve now",
+                    "unless another machine is node " + id + " by now, "
+                            + DirectoryAdvice.startAnew(id, DirectoryAdvice.word(node.root()))
+                            + "; only if those nodes have lost their disks for good, `quorate recover --help` shows"
+                            + " how to go on from this directory");
+        }
+    }
+
     private static StoredLife nextLife(StoppedNode node, KnownPeers known, long nowMillis) {
         StoredLife stored = node.life().read();
-        boolean isRepeated = stored.getLife().getTentative() && stored.getSupersededBy() == 0;
+        boolean isRepeated = stored.getLife().getTentative();
         Life before = LifeCodec.decode(isRepeated ? stored.getPrevious() : stored.getLife());
         long term = before.generation();
         long groupId = before.groupId();

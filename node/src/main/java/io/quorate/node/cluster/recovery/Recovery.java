@@ -37,12 +37,12 @@ public final class Recovery {
             try (StoppedNode node = opened) {
                 node.plan().checkNoneUnfinished();
                 SurvivorReport report = Survey.of(node);
-                return new Report(summaryOf(report), Document.REPORT.line(report.toByteArray()));
+                return new Report(summaryOf(node, report), Document.REPORT.line(report.toByteArray()));
             }
         });
     }
 
-    private static List<String> summaryOf(SurvivorReport report) {
+    private static List<String> summaryOf(StoppedNode node, SurvivorReport report) {
         List<String> lines = new ArrayList<>();
         lines.add("node " + report.getNode().getNodeId() + " of cluster '" + report.getClusterId() + "': "
                 + (report.hasRegistry() ? "the registry" : "no usable registry") + ", and the logs of "
@@ -52,6 +52,11 @@ public final class Recovery {
         report.getLogsList().stream()
                 .filter(log -> !log.getDamage().isEmpty())
                 .forEach(log -> lines.add("group " + log.getGroupId() + " is damaged: " + log.getDamage()));
+        node.logsSetAside().stream()
+                .findFirst()
+                .ifPresent(log -> lines.add("warning: no plan uses the logs in " + log.getParent()
+                        + ", though they may have records that no other log has; for example, "
+                        + DirectoryAdvice.dumpSetAside(log) + " prints those of one"));
         return lines;
     }
 

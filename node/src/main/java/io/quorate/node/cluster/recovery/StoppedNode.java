@@ -10,6 +10,7 @@ import io.quorate.logstore.StorageException;
 import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.WriteBuffer;
 import io.quorate.logstore.io.Disk;
+import io.quorate.logstore.io.LockedException;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.cluster.admission.KnownPeersFile;
 import io.quorate.node.cluster.admission.LifeFile;
@@ -57,6 +58,11 @@ record StoppedNode(Disk disk, DataDirectory directory, String clusterId, NodeId 
             }
         } catch (IOException e) {
             throw new StorageException(root, "cannot be read", e);
+        } catch (StorageException e) {
+            // An inspection advises a copy, but a copy is of no use to a command that changes the node.
+            throw e.getCause() instanceof LockedException locked
+                    ? new StorageException(root, "a node is running on this directory", locked)
+                    : e;
         }
     }
 
@@ -95,6 +101,18 @@ record StoppedNode(Disk disk, DataDirectory directory, String clusterId, NodeId 
         groups.addAll(GroupDirectories.groupsWithDirectory(disk, directory));
         groups.removeIf(groupId -> GroupDirectories.isBeingRemoved(disk, directory, groupId));
         return List.copyOf(groups);
+    }
+
+    List<Path> logsSetAside() {
+        Path aside = root().resolve(DataDirectory.SET_ASIDE);
+        try {
+            return disk.list(aside).stream()
+                    .filter(name -> name.startsWith("group-"))
+                    .map(aside::resolve)
+                    .toList();
+        } catch (IOException e) {
+            throw StorageException.of(aside, "cannot be read", e);
+        }
     }
 
     LogStore dryRun(Journal journal, long groupId) {

@@ -21,6 +21,7 @@ import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.replication.hosting.LogTenure;
+import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.TermStarts;
@@ -149,7 +150,7 @@ final class Survey {
         return log.setHighestTenure(tenure.highest());
     }
 
-    private static SurveyedLog.Builder intactPart(LogStore store, Optional<Damage> damage) {
+    private SurveyedLog.Builder intactPart(LogStore store, Optional<Damage> damage) {
         TermStarts terms = store.recovered().terms();
         long last = damage.map(found -> Math.min(found.firstIndex() - 1, terms.lastIndex()))
                 .orElse(terms.lastIndex());
@@ -159,12 +160,30 @@ final class Survey {
                     ? store.firstOffset()
                     : store.read(last, last, 1).get(0).nextOffset();
         }
+        last = beforeEntriesOfPlan(store, last);
         return SurveyedLog.newBuilder()
                 .setDamage(damage.map(found -> found.asException().getMessage()).orElse(""))
                 .setLastIndex(last)
                 .setLastTerm(terms.knows(last) ? terms.termAt(last) : 0)
                 .setNextOffset(nextOffset)
                 .setTerm(store.hardState().term());
+    }
+
+    /**
+     * Leaves out the entries of a plan if the log ends with them. They must not make it newer than the log of a survivor
+     * to which that plan was not applied. They begin their term with a membership, and a leader begins with a no-op.
+     */
+    private long beforeEntriesOfPlan(LogStore store, long last) {
+        TermStarts terms = store.recovered().terms();
+        if (last < store.firstIndex()
+                || !terms.knows(last - 1)
+                || terms.termAt(last) != report.getLife().getLife().getGeneration()) {
+            return last;
+        }
+        long first = terms.firstIndexOfTermAt(last);
+        boolean isOfPlan = first >= store.firstIndex()
+                && store.read(first, first, 1).get(0).type() == EntryType.MEMBERSHIP;
+        return isOfPlan ? first - 1 : last;
     }
 
     /** Applies entries of unknown fate too, since they may have been acknowledged. */
