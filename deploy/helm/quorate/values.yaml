@@ -18,7 +18,7 @@ tolerations: []
 priorityClassName: ""
 podAnnotations: {}
 
-# Request and limit of a pod, in Mi or Gi. Of all that exceeds 512Mi, one half is heap and the other is direct memory.
+# Request and limit of a pod, at least 1280Mi. Of all that exceeds 512Mi, one half is heap and the other is direct memory.
 memory: 1280Mi
 # Only a request: a limit would throttle the node, and cause elections.
 cpu: 1
@@ -36,7 +36,7 @@ tls:
   source: secret
 # The Secret whose key "admin" has the line name:password. Empty: the chart makes RELEASE-admin, with a random password.
 adminSecret: ""
-# Further names by which clients reach the cluster, such as that of a load balancer.
+# Further names and IP addresses by which clients reach the cluster, such as that of a load balancer.
 hosts: []
 # Lets only the nodes reach each other's peer port.
 networkPolicy: true
@@ -65,8 +65,8 @@ secrets: []
 logFormat: text
 javaOptions: ""
 
-# How long a restarted node must be ready before the next one stops.
-minReadySeconds: 10
+# Lets an upgrade stop a pod although another one is down, so that partitions may lose their majority. Set it for one command only.
+acceptDowntime: false
 
 # The ids of nodes whose pods wait instead of starting the node, for repairs on their volumes. A running node is not affected.
 stopped: []

@@ -33,11 +33,29 @@ securityContext:
   capabilities: {drop: [ALL]}
 {{- end }}
 
+{{/* The limit is that of a node, since a Job tries the node's javaOptions. */}}
 {{- define "quorate.jobResources" -}}
 resources:
   requests: {cpu: 100m, memory: 256Mi}
-  # The command may take 512 MiB of heap.
-  limits: {memory: 768Mi}
+  limits: {memory: {{ .Values.memory }}}
+{{- end }}
+
+{{/* The mounts and the volumes of the value "secrets". */}}
+{{- define "quorate.secretMounts" -}}
+{{- range $index, $secret := .Values.secrets }}
+- {name: secret-{{ $index }}, mountPath: /etc/quorate/secrets/{{ $secret }}, readOnly: true}
+{{- end }}
+{{- end }}
+
+{{- define "quorate.secretVolumes" -}}
+{{- range $index, $secret := .Values.secrets }}
+- {name: secret-{{ $index }}, secret: {secretName: {{ quote $secret }}, defaultMode: 0440}}
+{{- end }}
+{{- end }}
+
+{{/* It changes when the pods would restart. nodes.yaml has their template. */}}
+{{- define "quorate.podDigest" -}}
+{{ include "quorate.nodePod" . | fromYaml | toJson | sha256sum }}
 {{- end }}
 
 {{/* The variables of a node. They need ID before them. A change restarts the pods, so none depends on the number of nodes. */}}
@@ -56,7 +74,7 @@ resources:
 - {name: QUORATE_HEAP, value: {{ $half }}m}
 - {name: QUORATE_DIRECT_MEMORY, value: {{ $half }}m}
 - {name: QUORATE_LOG_FORMAT, value: {{ .Values.logFormat }}}
-- {name: QUORATE_JAVA_OPTS, value: {{ .Values.javaOptions | default "" | quote }}}
+- {name: QUORATE_JAVA_OPTS, value: {{ .Values.javaOptions | default "" | replace "$" "$$" | quote }}}
 {{- if ne .Values.tls.source "none" }}
 - {name: QUORATE_TLS_CA_FILE, value: /etc/quorate/tls/ca.crt}
 - {name: QUORATE_TLS_CERT_FILE, value: /etc/quorate/tls/node-$(ID).crt}
@@ -65,7 +83,7 @@ resources:
 {{- end }}
 {{- end }}
 
-{{/* The value "settings" as options of `quorate server`, in a JSON array. */}}
+{{/* The value "settings" as options of `quorate server`, in a JSON array. Kubernetes reads $$ as $, and $(NAME) as a variable. */}}
 {{- define "quorate.settings" -}}
 {{- $options := list }}
 {{- range $section, $keys := .Values.settings }}
@@ -76,7 +94,7 @@ resources:
 {{- /* print would write a large number with an exponent. */}}
 {{- $value = toJson $value }}
 {{- end }}
-{{- $options = append $options (printf "--set=%s.%s=%s" $section $key $value) }}
+{{- $options = append $options (printf "--set=%s.%s=%s" $section $key $value | replace "$" "$$") }}
 {{- end }}
 {{- end }}
 {{- toJson $options }}

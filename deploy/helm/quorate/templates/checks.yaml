@@ -8,10 +8,29 @@
 {{- fail (printf "the release is called %q, but its Services need a name of at most 40 letters, digits and hyphens that begins with a letter" $name) }}
 {{- end }}
 {{- if not .Values.image }}
-{{- fail "image is not set: build one from deploy/Dockerfile, push it, and pass --set image=REGISTRY/quorate:TAG" }}
+{{- fail "image is not set: build one from deploy/Dockerfile, push it, and set image to REGISTRY/quorate:TAG" }}
+{{- else if regexMatch `\s` .Values.image }}
+{{- fail (printf "image is %q, but must have no spaces" .Values.image) }}
 {{- end }}
 {{- if lt (int (include "quorate.memoryMi" .)) 1280 }}
 {{- fail (printf "memory is %s, but a node needs at least 1280Mi" .Values.memory) }}
+{{- end }}
+{{- if lt (int (include "quorate.mebibytes" (list "storage.size" .Values.storage.size))) 1024 }}
+{{- fail (printf "storage.size is %s, but a node needs at least 1Gi" .Values.storage.size) }}
+{{- end }}
+{{- $cpu := toString .Values.cpu }}
+{{- if not (and (regexMatch `^([0-9]+m|[0-9]*\.?[0-9]+)$` $cpu) (regexMatch "[1-9]" $cpu)) }}
+{{- fail (printf "cpu is %q, but must be a number of cores above 0, such as 2, 0.5 or 500m" $cpu) }}
+{{- end }}
+{{- $named := pick .Values "imagePullSecrets" "priorityClassName" "adminSecret" "secrets" "hosts" }}
+{{- $_ := set $named "storage.className" .Values.storage.className }}
+{{- $_ = set $named "monitoring.tokenSecret" .Values.monitoring.tokenSecret }}
+{{- range $value, $names := $named }}
+{{- range toStrings $names | compact }}
+{{- if not (or (regexMatch "^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$" .) (and (eq $value "hosts") (include "quorate.isAddress" .))) }}
+{{- fail (printf "%s has %q, but a name has only small letters, digits, and hyphens or dots between them, 253 at most; write it in full, without a wildcard or a port" $value .) }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- if gt (int .Values.founders) $nodes }}
 {{- fail (printf "founders is %v, but there are only %d nodes; lower it to that" .Values.founders $nodes) }}
@@ -46,15 +65,51 @@
 {{- if lookup "v1" "ConfigMap" $namespace "kube-root-ca.crt" }}
 {{- $before := include "quorate.before" . | fromYaml }}
 {{- if $before.nodes }}
+{{- $otherwise := "" }}
+{{- if .Release.IsInstall }}
+{{- $otherwise = printf ". The claims data-%s-N are left from an earlier release: install with its values, or under another name" $name }}
+{{- if ne (int $before.nodes) $nodes }}
+{{- fail (printf "nodes is %d, but the cluster has %s, and only an upgrade can change that%s" $nodes $before.nodes $otherwise) }}
+{{- end }}
+{{- end }}
 {{- if ne $before.tls $source }}
-{{- fail (printf "tls.source is %s, but the cluster runs with %s; a restarted node could not talk to the others" $source $before.tls) }}
+{{- fail (printf "tls.source is %s, but must stay %s, since the cluster was founded with it%s" $source $before.tls $otherwise) }}
 {{- end }}
 {{- if ne $before.storage (include "quorate.storage" .) }}
-{{- fail (printf "storage is %s, but must stay %s; to enlarge the volumes, edit their claims" (include "quorate.storage" .) $before.storage) }}
+{{- fail (printf "storage is %s, but must stay %s; to enlarge the volumes, edit their claims%s" (include "quorate.storage" .) $before.storage $otherwise) }}
 {{- end }}
 {{- range untilStep (int (add1 $before.nodes)) (int (add1 $nodes)) 1 }}
 {{- if lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-%s-%d" $name .) }}
 {{- fail (printf "a new node needs an empty volume, but the claim data-%s-%d is left from an earlier node %d; delete the claim if `quorate node list` does not show that node" $name . .) }}
+{{- end }}
+{{- end }}
+
+{{- if and (ne $source "none") (not .Values.adminSecret) (not (dig "data" "admin" "" (lookup "v1" "Secret" $namespace (print $name "-admin")))) }}
+{{- /* An install takes over only those objects that Helm has made. */}}
+{{- $cure := ternary "a Secret of another name, and set adminSecret" "a new Secret of that name" .Release.IsInstall }}
+{{- fail (printf "the Secret %s-admin is gone, and the cluster would not know a new password; put an administrator's name:password under the key admin of %s" $name $cure) }}
+{{- end }}
+
+{{- /* Helm deletes this Job when it has seen its success. */}}
+{{- if and .Release.IsUpgrade (ge $nodes (int $before.nodes)) (lookup "batch/v1" "Job" $namespace (print $name "-shrink")) }}
+{{- fail (printf "nodes is %d, but an unfinished upgrade may have removed some; repeat that upgrade. To give it up, delete the Job %s-shrink, wait until `quorate node list` shows no leaving node, and set nodes to the number of members" $nodes $name) }}
+{{- end }}
+
+{{- /* Kubernetes replaces the pods from the highest id down. It waits for those that it has replaced, and ignores the others. */}}
+{{- if and (ne $before.pod (include "quorate.podDigest" .)) (not .Values.acceptDowntime) }}
+{{- $down := "" }}
+{{- range until (int (min $nodes $before.nodes)) }}
+{{- $podName := printf "%s-%d" $name (add1 .) }}
+{{- $pod := lookup "v1" "Pod" $namespace $podName }}
+{{- $ready := false }}
+{{- range dig "status" "conditions" list $pod }}
+{{- $ready = or $ready (and (eq .type "Ready") (eq .status "True") (not $pod.metadata.deletionTimestamp)) }}
+{{- end }}
+{{- if not $ready }}
+{{- $down = $podName }}
+{{- else if $down }}
+{{- fail (printf "this upgrade would stop the pod %s while %s is not ready, so partitions could lose their majority; repair that pod first. If only this upgrade can repair it, add --set acceptDowntime=true" $podName $down) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -67,7 +122,8 @@
 {{- end }}
 {{- range $needed }}
 {{- if not (hasKey $files .) }}
-{{- fail (printf "there is no Secret %s-tls with %s; `deploy/helm/secure %s %s DIRECTORY` makes it" $name . $namespace $name) }}
+{{- $which := empty $before | ternary "" ", with the DIRECTORY of its first run" }}
+{{- fail (printf "there is no Secret %s-tls with %s; `deploy/helm/secure %s %s DIRECTORY` makes it%s" $name . $namespace $name $which) }}
 {{- end }}
 {{- end }}
 {{- end }}

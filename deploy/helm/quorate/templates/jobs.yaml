@@ -2,19 +2,15 @@
 {{- $before := include "quorate.before" . | fromYaml }}
 {{- $nodes := int .Values.nodes }}
 {{- $nodesBefore := $before.nodes | default $nodes | int }}
-
-{{- $settings := include "quorate.settings" . }}
-{{- if and .Values.settings (ne (sha256sum $settings) ($before.settings | default "")) }}
-# Only the node knows its keys and their ranges. It is asked before any pod changes.
+# A rollback renders nothing and runs no resize. It runs this Job of the revision that it returns to.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-check-settings
+  name: {{ $name }}-check-rollback
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade
-    helm.sh/hook-weight: "-1"
+    helm.sh/hook: pre-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
 spec:
@@ -30,27 +26,88 @@ spec:
         - name: check
           {{- include "quorate.container" . | nindent 10 }}
           {{- include "quorate.jobResources" . | nindent 10 }}
-          command: [sh, -c, 'exec quorate server --show-config "$@" >/dev/null', check]
-          args: {{ $settings }}
+          command:
+            - sh
+            - -c
+            - |
+              [ "$NODES" != {{ $nodes }} ] || exit 0
+              echo "that revision has {{ $nodes }} nodes, but the cluster has $NODES, and only an upgrade can change that."
+              echo "Nothing has changed. Helm takes no upgrade until you delete its record of this rollback:"
+              echo "  kubectl -n {{ .Release.Namespace }} delete secret -l owner=helm,name={{ $name }},status=pending-rollback"
+              exit 1
+          env:
+            - {name: NODES, valueFrom: {configMapKeyRef: {name: {{ quote $name }}, key: nodes}}}
+
+{{- if and (or $before .Values.settings .Values.javaOptions) (ne (include "quorate.podDigest" .) ($before.pod | default "")) }}
+---
+# Only the node knows its keys and their ranges. It is started with the new image and options before any pod changes.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-check-settings
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook-weight: "-2"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  backoffLimit: 0
+  template:
+    metadata:
+      labels:
+        {{- include "quorate.labels" . | nindent 8 }}
+    spec:
+      {{- include "quorate.pod" . | nindent 6 }}
+      restartPolicy: Never
+      containers:
+        - name: check
+          {{- include "quorate.container" . | nindent 10 }}
+          {{- include "quorate.jobResources" . | nindent 10 }}
+          command: [quorate, server, --show-config]
+          args: {{ include "quorate.settings" . }}
           env:
             - {name: ID, value: "1"}
             - {name: QUORATE_CLUSTER_NODES, value: "1@{{ include "quorate.host" (list . 1) }}:7500"}
             {{- include "quorate.environment" . | nindent 12 }}
-          volumeMounts: [{name: tmp, mountPath: /tmp}]
-      volumes: [{name: tmp, emptyDir: {}}]
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/quorate}
+            - {name: tmp, mountPath: /tmp}
+            {{- include "quorate.secretMounts" . | indent 12 }}
+      volumes:
+        - {name: data, emptyDir: {}}
+        - {name: tmp, emptyDir: {}}
+        {{- include "quorate.secretVolumes" . | indent 8 }}
 {{- end }}
 
-{{- /* An upgrade deletes the Job of the one before, so it takes over that Job's unfinished work. */}}
+{{- /* This upgrade deletes the Jobs of earlier growth, and takes over their unfinished work. */}}
 {{- $grows := gt $nodes $nodesBefore }}
 {{- range (lookup "batch/v1" "Job" .Release.Namespace "").items }}
-{{- if and (regexMatch (printf "^%s-grow-[0-9]+$" $name) .metadata.name) (not (dig "status" "succeeded" 0 .)) }}
-{{- $grows = true }}
+{{- if regexMatch (printf "^%s-grow-[0-9]+$" $name) .metadata.name }}
+{{- $grows = or $grows (not (dig "status" "succeeded" 0 .)) }}
+---
+# Helm forgets the objects of a failed upgrade, but it deletes an object that has the name of a hook. This hook starts no pod.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ .metadata.name }}
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook-weight: "-1"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+spec:
+  completions: 0
+  template:
+    {{- include "quorate.resize" $ | nindent 4 }}
 {{- end }}
 {{- end }}
 
 {{- if lt $nodes $nodesBefore }}
 ---
-# The pods of the removed nodes must run until their replicas have moved. If this Job fails, the upgrade changes nothing.
+# The pods of the removed nodes must run until their replicas have moved. If this Job fails, all pods stay, but nodes may have left.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -7,9 +7,11 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ quote .Release.Name }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
+  # The volumes outlive the release, and the next install must fit them.
+  annotations: {helm.sh/resource-policy: keep}
 data:
   nodes: {{ quote .Values.nodes }}
   members: {{ join "," $members | quote }}
@@ -17,7 +19,8 @@ data:
   founders: {{ .Values.founders | default (min ($before.founders | default .Values.nodes) .Values.nodes) | quote }}
   tls: {{ .Values.tls.source }}
   storage: {{ include "quorate.storage" . | quote }}
-  settings: {{ include "quorate.settings" . | sha256sum | quote }}
-  {{- range .Values.stopped }}
-  stopped-{{ . }}: "true"
+  pod: {{ include "quorate.podDigest" . | quote }}
+  {{- /* Each node has a key, because an install may not remove the keys of a kept ConfigMap. */}}
+  {{- range until (int .Values.nodes) }}
+  stopped-{{ add1 . }}: {{ has (add1 . | toString) (toStrings $.Values.stopped) | ternary "true" "" | quote }}
   {{- end }}

@@ -4,7 +4,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: {{ $name }}
+  name: {{ quote $name }}
   labels: {{ toJson $labels }}
 spec:
   selector:
@@ -32,7 +32,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ $name }}
+  name: {{ quote $name }}
   labels: {{ toJson $labels }}
 spec:
   {{- .Files.Get "alerts.yaml" | required "the chart lacks alerts.yaml; copy it from deploy/monitoring" | nindent 2 }}

@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
+  name: {{ quote $name }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
   {{- with .Values.service.annotations }}
@@ -59,7 +59,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ $name }}
+  name: {{ quote $name }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
 spec:

@@ -1,135 +1,22 @@
 {{- $name := .Release.Name }}
-{{- $secured := ne .Values.tls.source "none" }}
-{{- $scheme := ternary "HTTPS" "HTTP" $secured }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
+  name: {{ quote $name }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
 spec:
-  serviceName: {{ $name }}
+  serviceName: {{ quote $name }}
   replicas: {{ .Values.nodes }}
   # The number of a pod is the id of its node.
   ordinals: {start: 1}
   # No node is ready without the others.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ int .Values.minReadySeconds }}
   selector:
     matchLabels:
       {{- include "quorate.nodeLabels" . | nindent 6 }}
   template:
-    metadata:
-      labels:
-        {{- include "quorate.nodeLabels" . | nindent 8 }}
-      {{- with .Values.podAnnotations }}
-      annotations: {{ toJson . }}
-      {{- end }}
-    spec:
-      {{- include "quorate.pod" . | nindent 6 }}
-      # A node hands over its leaderships, and stops within 45 s.
-      terminationGracePeriodSeconds: 60
-      {{- if ne .Values.spread "none" }}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels:
-                  {{- include "quorate.nodeLabels" . | nindent 18 }}
-      {{- end }}
-      {{- if eq .Values.spread "zones" }}
-      topologySpreadConstraints:
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels:
-              {{- include "quorate.nodeLabels" . | nindent 14 }}
-      {{- end }}
-      containers:
-        - name: node
-          {{- include "quorate.container" . | nindent 10 }}
-          command:
-            - sh
-            - -ec
-            - |
-              trap 'exit 0' TERM
-              cluster=/etc/quorate/cluster
-              [ ! -e "$cluster/stopped-$ID" ] || echo "node $ID waits, because the chart's value \"stopped\" names it"
-              while [ -e "$cluster/stopped-$ID" ]; do sleep 1; done
-              export QUORATE_CLUSTER_NODES="$(cat $cluster/members)"
-              [ "$ID" -le "$(cat $cluster/founders)" ] || export QUORATE_NODE_JOIN=true
-              [ -z "$ZONE" ] || export QUORATE_NODE_ZONE="$ZONE"
-              exec quorate server "$@"
-            - start
-          args: {{ include "quorate.settings" . }}
-          env:
-            - {name: ID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
-            # Kubernetes copies this label from the worker since version 1.35.
-            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
-            {{- include "quorate.environment" . | nindent 12 }}
-          ports:
-            - {name: grpc, containerPort: 7400}
-            - {name: peer, containerPort: 7500}
-            - {name: http, containerPort: 7600}
-            - {name: kafka, containerPort: 9092}
-          # A long recovery, or a repair of a stopped node, may take a day.
-          startupProbe:
-            httpGet: {path: /health, port: http, scheme: {{ $scheme }}}
-            periodSeconds: 1
-            timeoutSeconds: 5
-            failureThreshold: 86400
-          livenessProbe:
-            httpGet: {path: /health, port: http, scheme: {{ $scheme }}}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          # No node is ready while the registry elects, so a failure counts only after 10 s.
-          readinessProbe:
-            httpGet: {path: /health/caught-up, port: http, scheme: {{ $scheme }}}
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 6
-          resources:
-            requests: {cpu: {{ quote .Values.cpu }}, memory: {{ .Values.memory }}}
-            limits: {memory: {{ .Values.memory }}}
-          # No mount has a subPath, which would keep renewed files from the node.
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/quorate}
-            - {name: tmp, mountPath: /tmp}
-            - {name: cluster, mountPath: /etc/quorate/cluster, readOnly: true}
-            {{- if $secured }}
-            - {name: tls, mountPath: /etc/quorate/tls, readOnly: true}
-            - {name: admin, mountPath: /etc/quorate/admin, readOnly: true}
-            {{- end }}
-            {{- range $index, $secret := .Values.secrets }}
-            - {name: secret-{{ $index }}, mountPath: /etc/quorate/secrets/{{ $secret }}, readOnly: true}
-            {{- end }}
-      volumes:
-        # For the native libraries of TLS, sockets and compression.
-        - {name: tmp, emptyDir: {}}
-        - {name: cluster, configMap: {name: {{ $name }}}}
-        {{- if eq .Values.tls.source "secret" }}
-        - {name: tls, secret: {secretName: {{ $name }}-tls, defaultMode: 0440}}
-        {{- else if $secured }}
-        - name: tls
-          projected:
-            defaultMode: 0440
-            sources:
-              - secret: {name: {{ include "quorate.authoritySecret" . }}, items: [{key: ca.crt, path: ca.crt}]}
-              {{- range untilStep 1 10 1 }}
-              - secret:
-                  name: {{ $name }}-tls-{{ . }}
-                  items: [{key: tls.crt, path: node-{{ . }}.crt}, {key: tls.key, path: node-{{ . }}.key}]
-              {{- end }}
-        {{- end }}
-        {{- if $secured }}
-        - {name: admin, secret: {secretName: {{ include "quorate.adminSecret" . | quote }}, defaultMode: 0440}}
-        {{- end }}
-        {{- range $index, $secret := .Values.secrets }}
-        - {name: secret-{{ $index }}, secret: {secretName: {{ quote $secret }}, defaultMode: 0440}}
-        {{- end }}
+    {{- include "quorate.nodePod" . | nindent 4 }}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -146,7 +33,7 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ $name }}
+  name: {{ quote $name }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
 spec:
@@ -154,3 +41,116 @@ spec:
   selector:
     matchLabels:
       {{- include "quorate.nodeLabels" . | nindent 6 }}
+
+{{- define "quorate.nodePod" }}
+{{- $name := .Release.Name }}
+{{- $secured := ne .Values.tls.source "none" }}
+{{- $scheme := ternary "HTTPS" "HTTP" $secured -}}
+metadata:
+  labels:
+    {{- include "quorate.nodeLabels" . | nindent 4 }}
+  {{- with .Values.podAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+spec:
+  {{- include "quorate.pod" . | nindent 2 }}
+  # A node hands over its leaderships, and stops within 45 s.
+  terminationGracePeriodSeconds: 60
+  {{- if ne .Values.spread "none" }}
+  affinity:
+    podAntiAffinity:
+      requiredDuringSchedulingIgnoredDuringExecution:
+        - topologyKey: kubernetes.io/hostname
+          labelSelector:
+            matchLabels:
+              {{- include "quorate.nodeLabels" . | nindent 14 }}
+  {{- end }}
+  {{- if eq .Values.spread "zones" }}
+  topologySpreadConstraints:
+    - topologyKey: topology.kubernetes.io/zone
+      maxSkew: 1
+      whenUnsatisfiable: DoNotSchedule
+      labelSelector:
+        matchLabels:
+          {{- include "quorate.nodeLabels" . | nindent 10 }}
+  {{- end }}
+  containers:
+    - name: node
+      {{- include "quorate.container" . | nindent 6 }}
+      command:
+        - sh
+        - -ec
+        - |
+          trap 'exit 0' TERM
+          cluster=/etc/quorate/cluster
+          [ ! -s "$cluster/stopped-$ID" ] || echo "node $ID waits, because the chart's value \"stopped\" names it"
+          while [ -s "$cluster/stopped-$ID" ]; do sleep 1; done
+          export QUORATE_CLUSTER_NODES="$(cat $cluster/members)"
+          [ "$ID" -le "$(cat $cluster/founders)" ] || export QUORATE_NODE_JOIN=true
+          [ -z "$ZONE" ] || export QUORATE_NODE_ZONE="$ZONE"
+          exec quorate server "$@"
+        - start
+      args: {{ include "quorate.settings" . }}
+      env:
+        - {name: ID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
+        # Kubernetes copies this label from the worker since version 1.35.
+        - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+        {{- include "quorate.environment" . | nindent 8 }}
+      ports:
+        - {name: grpc, containerPort: 7400}
+        - {name: peer, containerPort: 7500}
+        - {name: http, containerPort: 7600}
+        - {name: kafka, containerPort: 9092}
+      # A long recovery, or a repair of a stopped node, may take a day.
+      startupProbe:
+        httpGet: {path: /health, port: http, scheme: {{ $scheme }}}
+        periodSeconds: 1
+        timeoutSeconds: 5
+        failureThreshold: 86400
+      livenessProbe:
+        httpGet: {path: /health, port: http, scheme: {{ $scheme }}}
+        periodSeconds: 10
+        timeoutSeconds: 5
+        failureThreshold: 6
+      # No node is ready while the registry elects, so a failure counts only after 10 s.
+      readinessProbe:
+        httpGet: {path: /health/caught-up, port: http, scheme: {{ $scheme }}}
+        periodSeconds: 1
+        timeoutSeconds: 5
+        failureThreshold: 11
+      resources:
+        requests: {cpu: {{ quote .Values.cpu }}, memory: {{ .Values.memory }}}
+        limits: {memory: {{ .Values.memory }}}
+      # No mount has a subPath, which would keep renewed files from the node.
+      volumeMounts:
+        - {name: data, mountPath: /var/lib/quorate}
+        - {name: tmp, mountPath: /tmp}
+        - {name: cluster, mountPath: /etc/quorate/cluster, readOnly: true}
+        {{- if $secured }}
+        - {name: tls, mountPath: /etc/quorate/tls, readOnly: true}
+        - {name: admin, mountPath: /etc/quorate/admin, readOnly: true}
+        {{- end }}
+        {{- include "quorate.secretMounts" . | indent 8 }}
+  volumes:
+    # For the native libraries of TLS, sockets and compression.
+    - {name: tmp, emptyDir: {}}
+    - {name: cluster, configMap: {name: {{ quote $name }}}}
+    {{- if eq .Values.tls.source "secret" }}
+    - {name: tls, secret: {secretName: {{ $name }}-tls, defaultMode: 0440}}
+    {{- else if $secured }}
+    - name: tls
+      projected:
+        defaultMode: 0440
+        sources:
+          - secret: {name: {{ include "quorate.authoritySecret" . }}, items: [{key: ca.crt, path: ca.crt}]}
+          {{- range untilStep 1 10 1 }}
+          - secret:
+              name: {{ $name }}-tls-{{ . }}
+              items: [{key: tls.crt, path: node-{{ . }}.crt}, {key: tls.key, path: node-{{ . }}.key}]
+          {{- end }}
+    {{- end }}
+    {{- if $secured }}
+    - {name: admin, secret: {secretName: {{ include "quorate.adminSecret" . | quote }}, defaultMode: 0440}}
+    {{- end }}
+    {{- include "quorate.secretVolumes" . | indent 4 }}
+{{- end }}

@@ -42,11 +42,18 @@ spec:
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
-  name: {{ $name }}
+  name: {{ quote $name }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
 spec:
   ca: {secretName: {{ $name }}-authority}
+{{- $names := append (include "quorate.sharedHosts" . | splitList ",") "localhost" }}
+{{- $addresses := list "127.0.0.1" }}
+{{- range .Values.hosts }}
+{{- if include "quorate.isAddress" . }}
+{{- $addresses = append $addresses . }}
+{{- end }}
+{{- end }}
 {{- /* All nine, because a further volume would restart the pods when the cluster grows. */}}
 {{- range untilStep 1 10 1 }}
 ---
@@ -60,10 +67,10 @@ spec:
   commonName: node {{ . }}
   secretName: {{ $name }}-tls-{{ . }}
   uris: ["urn:quorate:{{ $name }}:node:{{ . }}"]
-  dnsNames: {{ printf "%s,%s,localhost" (include "quorate.host" (list $ .)) (include "quorate.sharedHosts" $) | splitList "," | toJson }}
-  ipAddresses: [127.0.0.1]
+  dnsNames: {{ prepend $names (include "quorate.host" (list $ .)) | toJson }}
+  ipAddresses: {{ toJson $addresses }}
   usages: [digital signature, server auth, client auth]
   privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Always}
-  issuerRef: {name: {{ $name }}}
+  issuerRef: {name: {{ quote $name }}}
 {{- end }}
 {{- end }}

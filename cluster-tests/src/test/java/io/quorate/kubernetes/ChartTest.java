@@ -13,6 +13,7 @@ import com.google.gson.JsonObject;
 import io.quorate.kafka.clients.Programs;
 import io.quorate.manual.MonitoringFiles;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.DisplayName;
@@ -35,7 +36,10 @@ class ChartTest {
             nodes=10                                  | '/nodes': maximum: got 10, want 9
             replicas=5                                | 'replicas' not allowed
             spread=racks                              | 'zones', 'workers', 'none'
-            memory=2G                                 | '/memory'
+            memory=2048                               | one of the units Mi, Gi
+            storage.size=500Mi                        | at least 1Gi
+            cpu=half                                  | such as 2, 0.5 or 500m
+            hosts={*.example}                         | without a wildcard
             memory=1Gi                                | at least 1280Mi
             founders=5                                | only 3 nodes
             stopped={4}                               | the nodes are 1 to 3
@@ -52,6 +56,51 @@ class ChartTest {
     @DisplayName("refuses the name of a release that no Service can have")
     void wrongName() {
         template("my.log", "nodes=3").refused("letters, digits and hyphens");
+    }
+
+    @Test
+    @DisplayName("quotes the name of a release, which YAML could take for a boolean")
+    void booleanName() {
+        String values =
+                "tls.source=cert-manager,monitoring.alerts=true,monitoring.scrape=true,monitoring.tokenSecret=prometheus";
+
+        assertEquals(
+                List.of(),
+                template("no", values)
+                        .succeeded()
+                        .lines()
+                        .filter(Pattern.compile(": no($|[,}])").asPredicate())
+                        .toList());
+    }
+
+    @Test
+    @DisplayName("keeps Kubernetes from expanding variables in settings and javaOptions")
+    void dollars() {
+        String pod = pod("javaOptions=-Da=$(ID),settings.traces.endpoint=http://a/$$")
+                .toString();
+
+        assertTrue(pod.contains("\"-Da=$$(ID)\""), pod);
+        assertTrue(pod.contains("\"--set=traces.endpoint=http://a/$$$$\""), pod);
+    }
+
+    @Test
+    @DisplayName("tries javaOptions in a Job before a node gets them")
+    void javaOptions() {
+        assertTrue(render("javaOptions=-Xss2m", "Job").toString().contains("-Xss2m"));
+    }
+
+    @Test
+    @DisplayName("asks cert-manager for an IP address of hosts as an address, and not as a name")
+    void addresses() {
+        JsonObject spec = render("tls.source=cert-manager,hosts={192.0.2.1,2001:db8::1,log.example}", "Certificate")
+                .get(1)
+                .getAsJsonObject("spec");
+        String names = spec.get("dnsNames").toString();
+
+        assertEquals(
+                "[\"127.0.0.1\",\"192.0.2.1\",\"2001:db8::1\"]",
+                spec.get("ipAddresses").toString());
+        assertTrue(names.contains("log.example") && !names.contains("192.") && !names.contains("db8"), names);
     }
 
     @ParameterizedTest(name = "{0}")
@@ -93,10 +142,10 @@ class ChartTest {
     @Test
     @DisplayName("gives the node half of the memory beyond 512 MiB as heap, and writes large numbers in full")
     void memoryAndSettings() {
-        String pod = pod("memory=2Gi' --set-json 'settings={\"log\": {\"segment_bytes\": 67108864}}")
+        String pod = pod("memory=2.5Gi' --set-json 'settings={\"log\": {\"segment_bytes\": 67108864}}")
                 .toString();
 
-        assertTrue(pod.contains("{\"name\":\"QUORATE_HEAP\",\"value\":\"768m\"}"), pod);
+        assertTrue(pod.contains("{\"name\":\"QUORATE_HEAP\",\"value\":\"1024m\"}"), pod);
         assertTrue(pod.contains("--set=log.segment_bytes=67108864"), pod);
         assertFalse(pod.contains("1280Mi"), pod);
     }
