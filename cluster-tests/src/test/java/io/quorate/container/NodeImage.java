@@ -2,9 +2,12 @@
 package io.quorate.container;
 
 import com.github.dockerjava.api.exception.NotFoundException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.testcontainers.DockerClientFactory;
 import org.testcontainers.images.builder.ImageFromDockerfile;
 import org.testcontainers.utility.DockerImageName;
@@ -34,8 +37,16 @@ public final class NodeImage {
         }
         // In CI the image stays, so that a later suite finds its layers in Docker's cache.
         ImageFromDockerfile image = new ImageFromDockerfile("quorate-under-test:latest", System.getenv("CI") == null)
-                .withFileFromPath("Dockerfile", REPOSITORY.resolve("deploy/Dockerfile"))
-                .withFileFromPath("cli/target/quorate", distribution);
+                .withFileFromPath("Dockerfile", REPOSITORY.resolve("deploy/Dockerfile"));
+        // The Dockerfile deletes the build's archive of classes, which is larger than all other files together.
+        try (Stream<Path> files = Files.walk(distribution)) {
+            files.filter(file -> Files.isRegularFile(file)
+                            && !file.getFileName().toString().contains(".jsa"))
+                    .forEach(file ->
+                            image.withFileFromPath(REPOSITORY.relativize(file).toString(), file));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         baseImage().ifPresent(base -> image.withBuildArg("BASE_IMAGE", base));
         try {
             return image.get();

@@ -2,6 +2,7 @@
 package io.quorate.kubernetes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,6 +14,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.Tls;
 import io.quorate.kafka.clients.Count;
 import io.quorate.kubernetes.Release.Pod;
+import io.quorate.live.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
@@ -34,6 +37,14 @@ import org.junit.jupiter.api.function.Executable;
 final class Procedures {
     private static final Logger GRPC = Logger.getLogger("io.grpc");
 
+    private static final Set<String> PLANNED = Set.of("upgrade", "drain", "lose-volume", "renew", "grow", "shrink");
+
+    /** Far above a hand-over on a busy machine, and below the 30 s of a cache of DNS. */
+    private static final Duration PLANNED_PAUSE_LIMIT = Duration.ofSeconds(20);
+
+    /** For commands that get one try. Their default of 10 s is short for the first login at a node on a busy machine. */
+    private static final String PATIENTLY = " --timeout 1m";
+
     private final Release release = new Release(Path.of(System.getenv("KUBERNETES")));
     private final Map<String, Executable> steps = new LinkedHashMap<>();
     private QuorateClient client;
@@ -44,10 +55,10 @@ final class Procedures {
         steps.put("upgrade", this::upgrade);
         steps.put("drain", this::drainWorker);
         steps.put("lose-volume", this::loseVolume);
+        steps.put("renew", this::renewCertificates);
         steps.put("grow", this::grow);
         steps.put("stop-zone", this::stopZone);
         steps.put("shrink", this::shrink);
-        steps.put("renew", this::renewCertificates);
         steps.put("delete-pods", this::deleteAllPods);
     }
 
@@ -60,6 +71,9 @@ final class Procedures {
             for (String name : names.length > 0 ? List.of(names) : procedures.steps.keySet()) {
                 procedures.run(name);
             }
+            if (names.length == 0) {
+                procedures.uninstall();
+            }
             exitCode = 0;
         } catch (Throwable failure) {
             failure.printStackTrace(System.out);
@@ -69,7 +83,7 @@ final class Procedures {
         }
     }
 
-    /** A step lasts until the leaders are back in their places, because their return makes writers wait too. */
+    /** A step ends when the cluster is healthy. Leaders may return to their places later, so that pause counts for the next step. */
     private void run(String name) throws Throwable {
         long began = System.nanoTime();
         assertTrue(steps.containsKey(name), () -> "the steps are " + steps.keySet() + ", not " + name);
@@ -77,25 +91,29 @@ final class Procedures {
             startWriter();
         }
         steps.get(name).execute();
-        Release.await("the cluster is healthy, and any one zone may fail", () -> {
-            Command status = release.quorate("cluster status");
-            return status.exitCode() == 0 && status.output().contains("any one zone may fail");
-        });
-        Release.await(
-                "the preferred replicas lead", () -> client.admin().describeTopic(Writer.TOPIC).partitions().stream()
-                        .allMatch(partition ->
-                                partition.leaderId() == partition.replicas().get(0)));
+        awaitHealth();
         int acknowledged = writer.awaitProgress();
+        Duration pause = writer.longestPause();
         Count count = writer.count(acknowledged);
         System.out.printf(
                 Locale.ROOT,
                 "%-12s took %3.0f s, longest pause %5.2f s; of %,d records: %s%n",
                 name,
                 (System.nanoTime() - began) / 1e9,
-                writer.longestPause().toMillis() / 1e3,
+                pause.toMillis() / 1e3,
                 acknowledged,
                 count);
         assertEquals(Count.NONE, count);
+        assertTrue(
+                !PLANNED.contains(name) || pause.compareTo(PLANNED_PAUSE_LIMIT) < 0,
+                "a planned step must pause for less than " + PLANNED_PAUSE_LIMIT.toSeconds() + " s");
+    }
+
+    private void awaitHealth() {
+        Release.await("the cluster is healthy, and any one zone may fail", () -> {
+            Command status = release.quorate("cluster status");
+            return status.exitCode() == 0 && status.output().contains("any one zone may fail");
+        });
     }
 
     private void install() throws Exception {
@@ -104,28 +122,44 @@ final class Procedures {
                 .succeeded();
         release.kubectl("wait --for=create configmap/kube-root-ca.crt serviceaccount/default --timeout 3m")
                 .succeeded();
+        release.set("image", "test/image:1");
+        release.set("cpu", "100m");
         // The optimising compilers of five nodes would take most of a small machine.
-        String values = "--set image=test/image:1,cpu=100m,minReadySeconds=0,javaOptions=-XX:TieredStopAtLevel=1";
-        release.helm(values).refused("there is no Secret log-tls with ca.crt");
-        secure("authority").succeeded();
+        release.set("javaOptions", "-XX:TieredStopAtLevel=1");
+        release.helm("").refused("there is no Secret log-tls with ca.crt");
+        secure(3, "authority").succeeded();
+        // The image may have to be built first.
+        Await.slowly("the workers are ready", Duration.ofMinutes(10), () -> Files.exists(release.file("ready")));
 
-        String notes = release.helm(values + " --wait").succeeded();
+        // The upgrade tries the hook that checks the options.
+        String notes = release.helm("--wait --no-hooks").succeeded();
 
         followNotes(notes);
+        Map<String, String> password = Map.of(
+                "QUORATE_USER",
+                "admin",
+                "QUORATE_PASSWORD_FILE",
+                release.file("log.password").toString());
+        Files.writeString(
+                release.file("token"),
+                release.quorate(password, "token create --valid-for 1d" + PATIENTLY)
+                        .succeeded());
         try (QuorateClient stranger = QuorateClient.connect(config())) {
             QuorateException refusal =
                     assertThrows(QuorateException.class, () -> stranger.admin().listTopics());
             assertEquals("UNAUTHENTICATED", refusal.reason());
         }
-        release.quorate("explain --kafka").succeeded();
+        Release.await(
+                "Kafka's clients can connect",
+                () -> release.quorate("explain --kafka").exitCode() == 0);
         startWriter();
     }
 
-    private Command secure(String directory) {
-        return Command.run("deploy/helm/secure -n 5 shop log " + release.file(directory));
+    private Command secure(int nodes, String directory) {
+        return Command.run("deploy/helm/secure -n " + nodes + " shop log " + release.file(directory));
     }
 
-    /** Runs the commands that Helm has printed. They open a port-forward, through which a token is then made. */
+    /** Runs the commands that Helm has printed. They fetch the password, and log in through a port-forward. */
     private void followNotes(String notes) {
         String awaitForward =
                 ">forward & trap 'kill $!' EXIT; until grep -qs 7600 forward; do kill -0 $!; sleep 0.1; done";
@@ -133,39 +167,42 @@ final class Procedures {
                 .filter(line -> line.startsWith("  "))
                 .map(line -> line.replace("&", awaitForward))
                 // The internal topics may still be electing.
-                .map(line -> line.endsWith("cluster status") ? line + " || [ $? = 3 ]" : line)
+                .map(line -> line.endsWith("cluster status") ? line + PATIENTLY + " || [ $? = 3 ]" : line)
                 .collect(Collectors.joining("\n"));
-        Command.run("PATH=$PWD/bin:$PATH; cd $KUBERNETES; export QUORATE_CONTEXTS_FILE=$PWD/contexts.json\n" + commands
-                        + "\nquorate token create --valid-for 1d >token")
+        Command.run("PATH=$PWD/bin:$PATH; cd $KUBERNETES; export QUORATE_CONTEXTS_FILE=$PWD/contexts.json\n" + commands)
                 .succeeded();
     }
 
     private ClientConfig config() {
-        return ClientConfig.of(Release.ADDRESS).withTls(Tls.trusting(release.file("log-ca.crt")));
+        return ClientConfig.of(Release.ADDRESS)
+                .withTls(Tls.trusting(release.file("log-ca.crt")))
+                .withRequestTimeout(Duration.ofMinutes(1));
     }
 
     private void startWriter() {
         if (release.quorate("topic describe " + Writer.TOPIC).exitCode() == 0) {
             release.quorate("topic delete " + Writer.TOPIC).succeeded();
         }
-        release.quorate("topic create " + Writer.TOPIC + " --partitions " + Writer.PARTITIONS)
+        release.quorate("topic create " + Writer.TOPIC + " --partitions " + Writer.PARTITIONS + PATIENTLY)
                 .succeeded();
-        client = QuorateClient.connect(config().withCredentials(Credentials.tokenFile(release.file("token")))
-                .withRequestTimeout(Duration.ofMinutes(1)));
+        client = QuorateClient.connect(config().withCredentials(Credentials.tokenFile(release.file("token"))));
         writer = new Writer(client);
         // The first records wait for this JVM.
         writer.awaitProgress();
         writer.longestPause();
     }
 
-    private void upgrade() {
+    private void upgrade() throws Exception {
         List<Pod> before = release.pods();
         release.helm("--set settings.raft.tick_ms=0").refused("raft.tick_ms");
         release.helm("--set storage.size=30Gi").refused("must stay 20Gi");
         assertTrue(release.stillRun(before), "a pod has restarted");
+        release.set("image", "test/image:2");
+        assertTrue(
+                release.helm("--dry-run=server").succeeded().contains("log-check-settings"), "no Job tries the image");
+        release.set("settings", "{scrub: {interval_ms: 172800000}}");
 
-        release.helm("--set image=test/image:2,settings.scrub.interval_ms=172800000 --wait")
-                .succeeded();
+        release.helm("--wait").succeeded();
 
         release.awaitPods(3, before).forEach(pod -> assertEquals("test/image:2", pod.image()));
     }
@@ -185,15 +222,14 @@ final class Procedures {
         Pod lost = release.pods().get(1);
         release.helm("--set-json 'stopped=[2]'").succeeded();
         release.kubectl("delete pvc/data-log-2 pod/log-2").succeeded();
-        // A pod that was made while its claim was being deleted may wait for that claim.
-        release.kubectl("delete pod/log-2 --ignore-not-found").succeeded();
         Release.await(
                 "the pod of node 2 runs without the node",
                 () -> release.kubectl("logs log-2").output().contains("node 2 waits"));
         assertEquals(
                 "lost+found\n",
                 release.kubectl("exec log-2 -- ls /var/lib/quorate").succeeded());
-        release.helm("--set-json 'stopped=[]'").succeeded();
+        release.helm("").succeeded();
+        release.helm("--set memory=2Gi").refused("would stop the pod log-3 while log-2 is not ready");
 
         Release.await("the metadata leader knows that node 2 has lost its disk", () -> Stream.of(1, 3)
                 .map(id -> client.admin().describeCluster("log-" + id + ".shop.svc:7400"))
@@ -206,22 +242,38 @@ final class Procedures {
                 "{\"apiVersion\": \"policy/v1\", \"kind\": \"Eviction\", \"metadata\": {\"name\": \"log-1\"}}");
         release.kubectl("create --raw /api/v1/namespaces/shop/pods/log-1/eviction -f " + eviction)
                 .refused("disruption budget");
-        release.quorate("node readmit 2").succeeded();
+        release.quorate("node readmit 2" + PATIENTLY).succeeded();
 
         release.awaitPods(3, List.of(lost));
     }
 
-    private void grow() {
+    /** The first upgrade gives up long before a node can start. A rollback would then stop nodes that are joining. */
+    private void grow() throws Exception {
         List<Pod> before = release.pods();
+        release.set("nodes", "5");
+        release.helm("--wait --timeout 1ms").refused("UPGRADE FAILED");
+        String forgotten = growthJobs().get(0);
+        String cure = "kubectl -n shop delete secret -l owner=helm,name=log,status=pending-rollback";
+        Command.run("helm -n shop rollback log --timeout 3m").refused(cure);
+        Command.run(cure).succeeded();
 
-        release.helm("--set nodes=5 --wait --wait-for-jobs").succeeded();
+        release.helm("--wait --wait-for-jobs").succeeded();
 
+        assertFalse(growthJobs().contains(forgotten), forgotten + " is left");
         release.awaitPods(5, List.of());
         assertTrue(release.stillRun(before), "an old pod has restarted");
         assertEquals(List.of(1, 2, 3, 4, 5), nodesWithReplicas());
     }
 
-    /** Two of five nodes fall silent at once. */
+    private List<String> growthJobs() {
+        return release.kubectl("get jobs -o name")
+                .succeeded()
+                .lines()
+                .filter(job -> job.contains("grow"))
+                .toList();
+    }
+
+    /** Two of five nodes fall silent at once. They return without a wait for Kubernetes to notice. */
     private void stopZone() {
         List<Pod> stopped = inZone("a");
         assertEquals(2, stopped.size());
@@ -235,24 +287,29 @@ final class Procedures {
         release.awaitPods(5, stopped);
     }
 
-    private void shrink() {
+    private void shrink() throws Exception {
         List<Pod> before = release.pods();
+        // An unfinished shrink leaves such a Job. The namespace refuses its pod.
+        release.kubectl("create job log-shrink --image none").succeeded();
+        release.helm("").refused("an unfinished upgrade may have removed some");
+        release.set("nodes", "3");
 
-        release.helm("--set nodes=3 --wait").succeeded();
+        release.helm("--wait").succeeded();
 
         release.awaitPods(3, List.of());
         assertTrue(release.stillRun(before.subList(0, 3)), "a remaining pod has restarted");
         assertEquals(List.of(1, 2, 3), nodesWithReplicas());
         release.helm("--set nodes=5").refused("the claim data-log-4 is left from an earlier node 4");
-        release.kubectl("delete pvc data-log-4 data-log-5").succeeded();
     }
 
     private void renewCertificates() throws Exception {
         List<Pod> before = release.pods();
-        secure("another").refused("name the directory of the first run");
+        secure(5, "another").refused("name the directory of the first run");
+        Command.run("deploy/helm/secure shop other " + release.file("authority"))
+                .refused("was not made for shop/other");
         String earlier = Files.readString(release.file("authority/nodes/node-1.crt"));
 
-        secure("authority").succeeded();
+        secure(5, "authority").succeeded();
 
         assertNotEquals(earlier, Files.readString(release.file("authority/nodes/node-1.crt")));
         for (Pod pod : before) {
@@ -274,6 +331,24 @@ final class Procedures {
         release.kubectl("delete pod log-1 log-2 log-3 --now --wait=false").succeeded();
 
         release.awaitPods(3, before);
+    }
+
+    /** The claims stay, and the chart refuses an install that does not fit them. */
+    private void uninstall() {
+        release.kubectl("delete secret log-tls").succeeded();
+        secure(5, "another").refused("log runs with an authority");
+        Command.run("helm -n shop uninstall log").succeeded();
+
+        release.helm("--set nodes=1").refused("the cluster has 3");
+        release.helm("--set tls.source=none").refused("must stay secret");
+        release.kubectl("create secret generic log-tls --from-file " + release.file("authority/nodes"))
+                .succeeded();
+        release.helm("--dry-run=server").succeeded();
+        release.kubectl("delete secret log-admin").succeeded();
+        release.helm("").refused("the Secret log-admin is gone");
+
+        release.kubectl("delete pods,pvc --all --now --timeout 3m").succeeded();
+        release.helm("--set nodes=1,tls.source=none --dry-run=server").succeeded();
     }
 
     private List<Pod> inZone(String zone) {

@@ -1,17 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kubernetes;
 
+import static io.quorate.manual.MonitoringFiles.all;
+import static io.quorate.manual.MonitoringFiles.texts;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import io.quorate.cli.Main;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.output.Terminal;
 import io.quorate.live.Await;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -20,13 +31,34 @@ final class Release {
     static final Duration PATIENCE = Duration.ofMinutes(3);
     static final String ADDRESS = "log.shop.svc";
 
-    private static final String PODS = "pods -l app.kubernetes.io/component=node";
-    private static final String COLUMNS = "id:.metadata.labels.apps\\.kubernetes\\.io/pod-index,worker:.spec.nodeName,"
-            + "container:.status.containerStatuses[0].containerID,image:.spec.containers[0].image,"
-            + "ready:.status.containerStatuses[0].ready,deleted:.metadata.deletionTimestamp";
+    /** The API is asked directly, because each start of kubectl would take processor time from the nodes. */
+    private static final URI PODS = URI.create(
+            "http://127.0.0.1:8001/api/v1/namespaces/shop/pods?labelSelector=app.kubernetes.io/component%3Dnode");
 
     /** @param container changes with each start of the node */
     record Pod(int id, String worker, String container, String image, boolean ready) {
+        static Pod of(JsonElement pod) {
+            JsonObject status = pod.getAsJsonObject().getAsJsonObject("status");
+            boolean ready = all(status, "conditions")
+                    .flatMap(conditions -> conditions.getAsJsonArray().asList().stream())
+                    .anyMatch(condition -> text(condition, "type").equals("Ready")
+                            && text(condition, "status").equals("True"));
+            // The last state names an earlier container.
+            all(status, "containerStatuses")
+                    .flatMap(containers -> containers.getAsJsonArray().asList().stream())
+                    .forEach(container -> container.getAsJsonObject().remove("lastState"));
+            return new Pod(
+                    Integer.parseInt(text(pod, "apps.kubernetes.io/pod-index")),
+                    text(pod, "nodeName"),
+                    text(status, "containerID"),
+                    text(pod.getAsJsonObject().get("spec"), "image"),
+                    ready && text(pod, "deletionTimestamp").isEmpty());
+        }
+
+        private static String text(JsonElement tree, String field) {
+            return texts(tree, field).stream().findFirst().orElse("");
+        }
+
         String name() {
             return "log-" + id;
         }
@@ -47,11 +79,19 @@ final class Release {
         return directory.resolve(name);
     }
 
-    /** Installs the chart, or changes some of its values. The API server checks the objects, so Helm need not. */
+    /** Puts a value, in YAML, into the file that each later {@link #helm} passes. */
+    void set(String name, String value) throws IOException {
+        Path values = file("values.yaml");
+        List<String> lines = new ArrayList<>(Files.exists(values) ? Files.readAllLines(values) : List.of());
+        lines.removeIf(line -> line.startsWith(name + ":"));
+        lines.add(name + ": " + value);
+        Files.write(values, lines);
+    }
+
+    /** Installs or upgrades the release. The API server checks the objects, so Helm need not. */
     Command helm(String options) {
-        return Command.run("helm -n shop upgrade --install log deploy/helm/quorate --reset-then-reuse-values"
-                + " --disable-openapi-validation --timeout "
-                + PATIENCE.toSeconds() + "s " + options);
+        return Command.run("helm -n shop upgrade --install log deploy/helm/quorate -f " + file("values.yaml")
+                + " --disable-openapi-validation --timeout " + PATIENCE.toSeconds() + "s " + options);
     }
 
     Command kubectl(String arguments) {
@@ -60,34 +100,32 @@ final class Release {
 
     /** Runs the command as the administrator, in this JVM. */
     Command quorate(String arguments) {
+        return quorate(Map.of("QUORATE_TOKEN_FILE", file("token").toString()), arguments);
+    }
+
+    /** @param login the variables that name it */
+    Command quorate(Map<String, String> login, String arguments) {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         ByteArrayOutputStream errors = new ByteArrayOutputStream();
         Terminal terminal = new Terminal(
                 InputStream.nullInputStream(), output, new PrintStream(errors, true, UTF_8), false, false, false);
-        Map<String, String> environment = Map.of(
-                "QUORATE_BOOTSTRAP",
-                ADDRESS,
-                "QUORATE_CA_FILE",
-                file("log-ca.crt").toString(),
-                "QUORATE_TOKEN_FILE",
-                file("token").toString());
+        Map<String, String> environment = new HashMap<>(login);
+        environment.put("QUORATE_BOOTSTRAP", ADDRESS);
+        environment.put("QUORATE_CA_FILE", file("log-ca.crt").toString());
         int exitCode = Main.run(new CliContext(terminal, environment, directory), arguments.split(" "));
         return new Command("quorate " + arguments, exitCode, output.toString(UTF_8), errors.toString(UTF_8));
     }
 
     /** Returns the pods of the nodes, by id. */
     List<Pod> pods() {
-        return kubectl("get " + PODS + " --no-headers -o 'custom-columns=" + COLUMNS + "'")
-                .succeeded()
-                .lines()
-                .map(line -> line.split(" +"))
-                .map(row -> new Pod(
-                        Integer.parseInt(row[0]),
-                        row[1],
-                        row[2],
-                        row[3],
-                        row[4].equals("true") && row[5].equals("<none>")))
-                .toList();
+        try (InputStream answer = PODS.toURL().openStream()) {
+            JsonElement list = JsonParser.parseString(new String(answer.readAllBytes(), UTF_8));
+            return list.getAsJsonObject().getAsJsonArray("items").asList().stream()
+                    .map(Pod::of)
+                    .toList();
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 
     /** Whether the pods still run the containers that they ran. */

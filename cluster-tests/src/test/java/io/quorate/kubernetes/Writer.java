@@ -25,12 +25,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
-/** Appends a numbered record to each partition of a topic every 50 ms, until the JVM ends. Only the client retries. */
+/** Appends a numbered record to each partition of a topic every 100 ms, until the JVM ends. Only the client retries. */
 final class Writer {
     static final String TOPIC = "orders";
     static final int PARTITIONS = 6;
 
-    private static final int ROUNDS_PER_SECOND = 20;
+    private static final int ROUNDS_PER_SECOND = 10;
 
     private final QuorateClient client;
     private final AtomicInteger sent = new AtomicInteger();
