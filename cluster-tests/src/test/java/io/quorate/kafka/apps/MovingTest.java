@@ -76,6 +76,9 @@ class MovingTest {
                 readOn(kafka, "shipping", shipping);
                 try (Driver mirrorMaker = guide.start("connect-mirror-maker.sh")) {
                     mirrorMaker.await("the first records are copied", this::isCopied);
+                    // Until its last task runs, MirrorMaker rebalances. It copies nothing while it waits for its
+                    // coordinator.
+                    mirrorMaker.await("the first offsets are copied", () -> copy.isCommittedBy("billing"));
                     copy.killAmongRecords(
                             copy.coordinatorOf("kafka-mm2"), mirrorMaker, () -> feed(producer), this::isCopied);
 

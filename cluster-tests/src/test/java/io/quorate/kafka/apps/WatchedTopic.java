@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 
 /** A topic that an application writes or reads. The test looks at it with Quorate's own client. */
 record WatchedTopic(TestCluster cluster, String name) {
@@ -51,15 +52,39 @@ record WatchedTopic(TestCluster cluster, String name) {
     }
 
     /**
-     * Kills a preferred leader while it has committed records of the application that it has not acknowledged. Feeds the application before,
+     * Makes the node the leader of one partition alone, and returns that partition. A new topic may prefer a node twice
+     * or never. With one request in flight, a producer that waits for a second partition of the node would send no more.
+     */
+    private int leadOnePartition(TestNode node, Driver application) {
+        List<TestNode> preferred = preferredLeaders();
+        int chosen = Math.max(0, preferred.indexOf(node));
+        for (int partition = 0; partition < preferred.size(); partition++) {
+            if ((preferred.get(partition) == node) != (partition == chosen)) {
+                List<Integer> replicas = new ArrayList<>(cluster.client()
+                        .admin()
+                        .describeTopic(name)
+                        .partitions()
+                        .get(partition)
+                        .replicas());
+                replicas.remove((Integer) node.id());
+                replicas.add(partition == chosen ? 0 : replicas.size(), node.id());
+                cluster.client().admin().movePartition(name, partition, replicas);
+            }
+        }
+        application.await("the victim leads one partition", () -> IntStream.range(0, preferred.size())
+                .allMatch(partition -> (cluster.leader(name, partition) == node) == (partition == chosen)));
+        return chosen;
+    }
+
+    /**
+     * Kills a leader while it has committed records of the application that it has not acknowledged. Feeds the application before,
      * during and after that.
      *
      * @param idle whether the application has done all its work; one that waits for the victim's answer would write no more
      */
     void killAmongRecords(TestNode victim, Driver application, Feed feed, Await.Condition idle) throws Exception {
-        int partition = preferredLeaders().indexOf(victim);
         // This comes before the first records, because the application cannot connect to a muted node.
-        application.await("the victim leads", () -> cluster.leader(name, partition) == victim);
+        int partition = leadOnePartition(victim, application);
         ReaderConfig atFollower = ReaderConfig.fromStart()
                 .withFollow(true)
                 .with(ReadConsistency.LOCAL)
