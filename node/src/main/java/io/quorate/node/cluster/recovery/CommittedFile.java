@@ -55,7 +55,8 @@ public final class CommittedFile {
         try {
             return file.read(CommittedOffsets::parseFrom).stream()
                     .flatMap(content -> content.getOffsetsList().stream())
-                    .collect(Collectors.toMap(CommittedOffset::getGroupId, CommittedOffset::getOffset, Math::min));
+                    .collect(Collectors.toMap(
+                            CommittedOffset::getGroupId, CommittedOffset::getOffset, Math::min, TreeMap::new));
         } catch (CorruptLogException damaged) {
             return Map.of();
         }
