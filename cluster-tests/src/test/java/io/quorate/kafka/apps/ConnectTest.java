@@ -148,6 +148,7 @@ class ConnectTest {
                 entry("topic.creation.default.partitions", "3"),
                 entry("topic.creation.default.replication.factor", "3"),
                 entry("producer.override.enable.idempotence", "true"),
+                entry("producer.override.max.in.flight.requests.per.connection", "5"),
                 entry("key.converter", "org.apache.kafka.connect.json.JsonConverter"),
                 entry("key.converter.schemas.enable", "false"),
                 entry("value.converter", "org.apache.kafka.connect.json.JsonConverter"),

@@ -53,7 +53,7 @@ record WatchedTopic(TestCluster cluster, String name) {
 
     /**
      * Makes the node the leader of one partition alone, and returns that partition. A new topic may prefer a node twice
-     * or never. With one request in flight, a producer that waits for a second partition of the node would send no more.
+     * or never.
      */
     private int leadOnePartition(TestNode node, Driver application) {
         List<TestNode> preferred = preferredLeaders();
@@ -79,6 +79,9 @@ record WatchedTopic(TestCluster cluster, String name) {
     /**
      * Kills a leader while it has committed records of the application that it has not acknowledged. Feeds the application before,
      * during and after that.
+     *
+     * <p>A producer of several partitions must allow several requests in flight. After two changes of leader it asks any
+     * node for metadata, some time later. If the muted victim is asked, only a second request can bring the records.
      *
      * @param idle whether the application has done all its work; one that waits for the victim's answer would write no more
      */
