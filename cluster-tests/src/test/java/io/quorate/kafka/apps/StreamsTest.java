@@ -60,13 +60,13 @@ class StreamsTest {
             repartition.killAmongRecords(lines.coordinatorOf(GROUP), streams, this::feed, this::isIdle);
             streams.await("all lines are counted", this::isIdle);
             assertEquals(Count.NONE, count());
+            // Kafka's Admin remembers the dead leader. If it is closed amid a trim, it waits a minute for that node.
+            streams.await("it has trimmed the repartition topic at the new leader", this::isTrimmed);
 
             streams.ask("restart");
             feed();
             streams.await("it has counted on after the restart", this::isIdle);
-            streams.await(
-                    "it has trimmed the repartition topic",
-                    () -> repartition.log().isEmpty());
+            streams.await("it has trimmed the repartition topic after the restart", this::isTrimmed);
             streams.finish();
             assertEquals(Count.NONE, count());
         }
@@ -82,6 +82,10 @@ class StreamsTest {
     private boolean isIdle() {
         producer.flush();
         return lines.isCommittedBy(GROUP) && repartition.isCommittedBy(GROUP);
+    }
+
+    private boolean isTrimmed() {
+        return repartition.log().isEmpty();
     }
 
     /** A word whose last count is too low was lost, and one whose count is too high was doubled. Each step must add one. */
