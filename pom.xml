@@ -45,7 +45,15 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
+    <!-- true: no class-data archive is made, and every command starts about 0.3 s slower. -->
+    <quorate.cds.skip>false</quorate.cds.skip>
+
     <quorate.test-options/>
+    <!-- Most tests end before the optimising compiler pays off, and it takes a processor from them. .mvn/jvm.config switches it
+         off for Maven, too. That would also shrink the code cache. -->
+    <quorate.test-compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</quorate.test-compiler>
+    <!-- Tests that compute for a minute gain from it, if it inlines little. -->
+    <quorate.optimising-compiler>-XX:FreqInlineSize=50 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6</quorate.optimising-compiler>
 
     <!-- Replaced by -Dquick. -->
     <quorate.checks>-Xplugin:ErrorProne</quorate.checks>
@@ -466,9 +474,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.5</version>
           <configuration>
-            <!-- Tests end before the optimising compiler pays off, and it takes a processor from them. .mvn/jvm.config
-                 switches it off for Maven, too. That would also shrink the code cache. -->
-            <argLine>-Xms768m -Xmx768m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m ${quorate.test-options}</argLine>
+            <argLine>-Xms768m -Xmx768m -XX:+UseSerialGC ${quorate.test-compiler} ${quorate.test-options}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -667,6 +673,26 @@
         <!-- An option that javac ignores takes the place of the plugin. -->
         <quorate.checks>-XDunchecked</quorate.checks>
         <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Runs further tests on the unchanged results of a finished build. -->
+      <id>built</id>
+      <activation>
+        <property>
+          <name>built</name>
+        </property>
+      </activation>
+      <properties>
+        <enforcer.skip>true</enforcer.skip>
+        <protobuf.skip>true</protobuf.skip>
+        <maven.resources.skip>true</maven.resources.skip>
+        <maven.main.skip>true</maven.main.skip>
+        <forbiddenapis.skip>true</forbiddenapis.skip>
+        <mdep.skip>true</mdep.skip>
+        <exec.skip>true</exec.skip>
+        <quorate.cds.skip>true</quorate.cds.skip>
+        <assembly.skipAssembly>true</assembly.skipAssembly>
       </properties>
     </profile>
     <profile>

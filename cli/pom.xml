@@ -16,8 +16,6 @@
     <quorate.unpublished>true</quorate.unpublished>
     <!-- The directory of an unpacked release: bin/quorate and lib/*.jar. -->
     <quorate.home>${project.build.directory}/quorate</quorate.home>
-    <!-- true: no class-data archive is made, and every command starts about 0.3 s slower. -->
-    <quorate.cds.skip>false</quorate.cds.skip>
   </properties>
 
   <dependencies>

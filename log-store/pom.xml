@@ -13,6 +13,7 @@
   <properties>
     <!-- The client's tests run at the same time, but they mostly wait. -->
     <forkCount>2</forkCount>
+    <quorate.test-compiler>${quorate.optimising-compiler}</quorate.test-compiler>
   </properties>
 
   <dependencies>

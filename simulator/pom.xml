@@ -48,8 +48,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Simulated disks live in the heap. These tests run long enough for the optimising compiler, if it inlines little. -->
-          <argLine>-Xms1g -Xmx2g -Xmn640m -XX:MaxDirectMemorySize=768m -XX:+UseSerialGC -XX:FreqInlineSize=50 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6 ${quorate.test-options}</argLine>
+          <!-- Simulated disks live in the heap. -->
+          <argLine>-Xms1g -Xmx2g -Xmn640m -XX:MaxDirectMemorySize=768m -XX:+UseSerialGC ${quorate.optimising-compiler} ${quorate.test-options}</argLine>
         </configuration>
       </plugin>
       <plugin>
