@@ -470,6 +470,38 @@ class LostMajorityTest {
     }
 
     @Test
+    @DisplayName("calls nothing complete in a second plan only because the first has left one voter")
+    void secondPlanFromOnlyVoter() {
+        start(3);
+        stopAll();
+        apply(plan(2, 3), 1);
+
+        Plan second = plan(2, 3);
+        recover(second, 1);
+
+        assertSays(second, "registry: may lack the latest changes");
+        assertEquals(Verdict.MAY_LACK, second.groups().get(1).verdict());
+        assertEquals(List.of(VirtualCluster.plain("a", "b")), batches());
+    }
+
+    @Test
+    @DisplayName(
+            "takes the intact records of a forgotten survivor in a second plan, though the first has given them up")
+    void secondPlanAfterDamage() {
+        start(5);
+        appendSealed();
+        stopAll();
+        rot(1);
+        apply(plan(2, 3, 4, 5), 1);
+
+        recover(plan(3, 4, 5), 1, 2);
+
+        List<LogEntry> entries = cluster.read(cluster.leader(orders), orders, VirtualCluster.from(0)).entries;
+        assertEquals(9, entries.size());
+        assertEquals(0, entries.stream().filter(LossMarker::isOne).count());
+    }
+
+    @Test
     @DisplayName("keeps the records that a survivor has taken after the first plan, although another has a longer log")
     void secondPlanAfterServing() {
         start(5);
@@ -638,6 +670,30 @@ class LostMajorityTest {
         assertEquals(before, report(2));
         recover(plan(1, 3), 2);
         assertEquals(List.of(VirtualCluster.plain("a", "b")), batches());
+    }
+
+    @Test
+    @DisplayName("vouches for nothing, and shows a break to the survivor's readers, if it goes on from old nodes")
+    void oldNodesRecovered() {
+        start(3);
+        stopAll();
+        recover(plan(2, 3), 1);
+        long lostGeneration = cluster.append(orders, VirtualCluster.plain("lost")).generation;
+        long lostGroup = groupIdOfNew("late");
+        cluster.node(2).start();
+        cluster.node(3).start();
+        cluster.run(3_000);
+        stopAll();
+
+        Plan plan = plan(1);
+        recover(plan, 2, 3);
+
+        assertAll(
+                () -> assertSays(plan, "registry: may lack the latest changes"),
+                () -> assertEquals(0, plan.groups().get(1).safeOffset()),
+                () -> assertTrue(Breaks.lieBetween(
+                        lostGeneration, cluster.append(orders, VirtualCluster.plain("c")).generation)),
+                () -> assertTrue(groupIdOfNew("late") > lostGroup + Breaks.JUMP / 2));
     }
 
     @Test

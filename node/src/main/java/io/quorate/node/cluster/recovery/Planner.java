@@ -129,13 +129,9 @@ final class Planner {
                 .reduce(Math.max(before.groupId(), registry.getNextGroupId()), Math::max);
         List<Long> disks = new ArrayList<>(before.formerDisks());
         survivors.peers().forEach(peer -> disks.add(peer.getNode().getDiskId()));
-        return new Life(
-                id,
-                Math.max(nowMillis, before.sinceMillis() + 1),
-                term + Breaks.JUMP,
-                groupId + Breaks.JUMP,
-                disks,
-                false);
+        // The life that has superseded the survivors is one jump ahead of them, and its readers must see a break too.
+        long jump = survivors.areSuperseded() ? 2 * Breaks.JUMP : Breaks.JUMP;
+        return new Life(id, Math.max(nowMillis, before.sinceMillis() + 1), term + jump, groupId + jump, disks, false);
     }
 
     private PlannedGroup decide(SurveyedPartition partition) {
@@ -150,7 +146,7 @@ final class Planner {
             group.setVerdict(Verdict.VERDICT_COMPLETE).setSafeOffset(group.getNextOffset());
         } else if (best.isPresent()) {
             // The other life may have committed other records.
-            long committed = survivors.areInTwoLives() ? 0 : copies.committedOffset();
+            long committed = survivors.knowOfAnotherLife() ? 0 : copies.committedOffset();
             group.setVerdict(Verdict.VERDICT_MAY_LACK).setSafeOffset(Math.min(committed, group.getNextOffset()));
         } else {
             group.setVerdict(Verdict.VERDICT_NO_COPY);

@@ -124,6 +124,8 @@ final class Survey {
             return unusable(damage.get().asException());
         }
         SurveyedLog.Builder log = intactPart(store, damage);
+        long lastIndex = store.recovered().terms().lastIndex();
+        boolean endsWithPlan = damage.isEmpty() && beforeEntriesOfPlan(store, lastIndex) < lastIndex;
         long covered = store.latestSnapshot().map(Snapshot::nextOffset).orElse(0L);
         log.setCommittedOffset(Math.min(log.getNextOffset(), Math.max(covered, committed.getOrDefault(groupId, 0L))));
         if (damage.isPresent()) {
@@ -140,7 +142,10 @@ final class Survey {
             return unusable(fault);
         }
         LogTenure tenure = LogTenure.of(node.disk(), node.root(), node.id(), groupId, group);
-        (groupId == REGISTRY ? known.admission() : tenure.current()).ifPresent(log::setTenure);
+        // A plan has made this node the only voter. That does not show that the log has all committed entries.
+        if (!endsWithPlan) {
+            (groupId == REGISTRY ? known.admission() : tenure.current()).ifPresent(log::setTenure);
+        }
         tenure.members()
                 .ifPresent(members ->
                         log.setMembership(ByteString.copyFrom(members.encode().toByteArray())));

@@ -30,7 +30,7 @@ final class Survivors {
                 .orElseThrow();
         all.forEach(report -> add(report, all.get(0)));
         reports.forEach((node, report) -> {
-            boolean trusted = !areInTwoLives() && !report.getDoubtful() && !isOutdated(report);
+            boolean trusted = !knowOfAnotherLife() && !report.getDoubtful() && !isOutdated(report);
             for (SurveyedLog log : report.getLogsList()) {
                 copies.computeIfAbsent(log.getGroupId(), first -> new ArrayList<>())
                         .add(new Copies.Copy(node, log, trusted));
@@ -74,10 +74,19 @@ final class Survivors {
                 });
     }
 
-    boolean areInTwoLives() {
+    boolean knowOfAnotherLife() {
+        return areSuperseded()
+                || reports.values().stream()
+                        .anyMatch(report -> report.getLife().getLife().getId()
+                                != latest.getLife().getId());
+    }
+
+    /** Whether the cluster has gone on in a later life than that of any survivor. */
+    boolean areSuperseded() {
         return reports.values().stream()
-                .anyMatch(report ->
-                        report.getLife().getLife().getId() != latest.getLife().getId());
+                .map(SurvivorReport::getLife)
+                .anyMatch(stored -> stored.getSupersededBy() != 0
+                        && stored.getLife().getId() == latest.getLife().getId());
     }
 
     SortedMap<NodeId, SurvivorReport> reports() {
