@@ -125,7 +125,7 @@ final class Survey {
         }
         SurveyedLog.Builder log = intactPart(store, damage);
         long lastIndex = store.recovered().terms().lastIndex();
-        boolean endsWithPlan = damage.isEmpty() && beforeEntriesOfPlan(store, lastIndex) < lastIndex;
+        boolean endsWithPlan = damage.isEmpty() && log.getLastIndex() < lastIndex;
         long covered = store.latestSnapshot().map(Snapshot::nextOffset).orElse(0L);
         log.setCommittedOffset(Math.min(log.getNextOffset(), Math.max(covered, committed.getOrDefault(groupId, 0L))));
         if (damage.isPresent()) {
