@@ -23,6 +23,11 @@ public final class DirectoryAdvice {
     public static final String AFTER_LOST_MAJORITY =
             "only if their disks are lost for good, `quorate recover --help` shows how to go on without them";
 
+    /** For nodes of which only some were adopted. While a node is down, they cannot tell which side has the majority. */
+    public static final String AFTER_PARTIAL_ADOPTION = "if all nodes were restored from backups, stop the others and"
+            + " run `quorate node adopt DIR` there too; otherwise start the nodes that are down, because an adopted node"
+            + " rejoins once it hears that at least half of the nodes were not adopted";
+
     private static final int NAMES_SHOWN = 5;
     private static final String DUMP = "`quorate log dump DIR --group ID --records`";
 

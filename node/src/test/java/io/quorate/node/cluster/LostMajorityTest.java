@@ -30,6 +30,7 @@ import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Plan.Verdict;
 import io.quorate.node.cluster.recovery.Recovery;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.log.LogEntry;
@@ -155,8 +156,9 @@ class LostMajorityTest {
     }
 
     private List<Payload> batches() {
-        return cluster.read(cluster.leader(orders), orders, VirtualCluster.from(0))
-                .batches();
+        VirtualCluster.Collected read = cluster.read(cluster.leader(orders), orders, VirtualCluster.from(0));
+        assertNull(read.refusal);
+        return read.batches();
     }
 
     private long groupIdOfNew(String topic) {
@@ -170,6 +172,13 @@ class LostMajorityTest {
 
     private static void assertSays(Plan plan, String line) {
         assertTrue(plan.describe().contains(line), () -> String.join("\n", plan.describe()));
+    }
+
+    private static String lineOfOrders(Plan plan) {
+        return plan.describe().stream()
+                .filter(line -> line.startsWith("orders/0: "))
+                .findFirst()
+                .orElseThrow();
     }
 
     private static void assertRefused(String words, Executable step) {
@@ -484,21 +493,131 @@ class LostMajorityTest {
         assertEquals(List.of(VirtualCluster.plain("a", "b")), batches());
     }
 
-    @Test
+    @ParameterizedTest(name = "its log is shorter: {0}")
+    @ValueSource(booleans = {false, true})
     @DisplayName(
             "takes the intact records of a forgotten survivor in a second plan, though the first has given them up")
-    void secondPlanAfterDamage() {
+    void secondPlanAfterDamage(boolean isShorter) {
         start(5);
         appendSealed();
+        if (isShorter) {
+            cluster.node(2).kill();
+            append("newest");
+        }
         stopAll();
         rot(1);
         apply(plan(2, 3, 4, 5), 1);
 
-        recover(plan(3, 4, 5), 1, 2);
+        Plan second = plan(3, 4, 5);
+        recover(second, 1, 2);
 
         List<LogEntry> entries = cluster.read(cluster.leader(orders), orders, VirtualCluster.from(0)).entries;
         assertEquals(9, entries.size());
         assertEquals(0, entries.stream().filter(LossMarker::isOne).count());
+        assertTrue(lineOfOrders(second).endsWith("more records may be in set-aside/group-1-N of nodes [1]"));
+    }
+
+    @Test
+    @DisplayName("says the same of a damaged log in each later plan, until its node has served")
+    void damageInLaterPlans() {
+        start(3);
+        appendSealed();
+        stopAll();
+        rot(1);
+
+        for (int count = 0; count < 3; count++) {
+            Plan plan = plan(2, 3);
+            assertSays(
+                    plan,
+                    "orders/0: may lack records from offset 3; the best log is damaged, and empty entries replace the"
+                            + " damaged ones");
+            apply(plan, 1);
+        }
+    }
+
+    @Test
+    @DisplayName("takes the newer logs of a survivor that has missed two plans")
+    void thirdPlan() {
+        start(5);
+        cluster.node(1).kill();
+        append("c");
+        stopAll();
+        apply(plan(2, 3, 4, 5), 1);
+        apply(plan(2, 3, 4, 5), 1);
+
+        recover(plan(3, 4, 5), 1, 2);
+
+        assertEquals(List.of(VirtualCluster.plain("a", "b"), VirtualCluster.plain("c")), batches());
+    }
+
+    @Test
+    @DisplayName("keeps the records of a survivor that has served, although another has got a later plan")
+    void differentPlans() {
+        start(3);
+        stopAll();
+        recover(plan(2, 3), 1);
+        append("new");
+        stopAll();
+        apply(plan(1, 3), 2);
+
+        recover(plan(3), 1, 2);
+
+        assertEquals(List.of(VirtualCluster.plain("a", "b"), VirtualCluster.plain("new")), batches());
+    }
+
+    @Test
+    @DisplayName("lets the operator choose between two survivors that have served after different plans")
+    void twoHistories() {
+        start(3);
+        stopAll();
+        for (int node : List.of(1, 2)) {
+            recover(plan(3 - node, 3), node);
+            cluster.create("of-" + node, 3, 1, 0).value();
+            cluster.run(1_000);
+            stopAll();
+        }
+
+        assertRefused("nodes 1 and 2 have gone on in different histories", () -> plan(3));
+
+        // Their lives no longer show it, but their topics have the same group ids.
+        apply(plan(2, 3), 1);
+        assertRefused("have gone on in different histories", () -> plan(3));
+    }
+
+    @Test
+    @DisplayName("refuses a plan on a node that has since met another recovery, and warns in a new plan")
+    void supersededAfterInspection() {
+        start(3);
+        stopAll();
+        recover(plan(2, 3), 1);
+        Plan stale = plan(1, 3);
+        cluster.node(2).start();
+        cluster.await("node 2 to stop", () -> whyOut(2).contains("recovered or restored"));
+        cluster.run(200);
+        stopAll();
+
+        assertRefused("could stop the nodes that serve now", () -> apply(stale, 2));
+
+        String next = plan(1, 3).describe().toString();
+        assertTrue(next.contains("warning: nodes [1] have gone on after another recovery or restore"), next);
+    }
+
+    @Test
+    @DisplayName("applies a plan to a survivor that was started too early, and has met those that have the plan")
+    void supersededByOwnPlan() {
+        start(3);
+        stopAll();
+        Plan plan = plan(3);
+        apply(plan, 1);
+        cluster.node(1).start();
+        cluster.node(2).start();
+        cluster.await("node 2 to stop", () -> whyOut(2).contains("recovered or restored"));
+        cluster.run(200);
+        cluster.node(2).kill();
+
+        recover(plan, 2);
+
+        assertEquals(List.of(VirtualCluster.plain("a", "b")), batches());
     }
 
     @Test
@@ -535,17 +654,26 @@ class LostMajorityTest {
     }
 
     @Test
-    @DisplayName("warns at an inspection of the logs that an earlier plan has set aside")
+    @DisplayName("names the logs that an earlier plan has set aside, at an inspection, in a plan and in a refusal")
     void setAsideBefore() {
         start(5);
         cluster.node(1).kill();
         append("c");
+        groupIdOfNew("late");
+        cluster.run(200);
         stopAll();
         assertFalse(summary(1).contains("set-aside"), summary(1));
 
         apply(plan(3, 4, 5), 1);
 
         assertTrue(summary(1).contains("no plan uses the logs in /data/set-aside"), summary(1));
+        String line = lineOfOrders(plan(3, 4, 5));
+        assertTrue(line.endsWith("more records may be in set-aside/group-1-N of nodes [1]"), line);
+        String whole = plan(3, 4, 5).describe().toString();
+        assertTrue(whole.contains("warning: nodes [1] have logs in set-aside"), whole);
+        String cure = assertThrows(RecoveryRefusedException.class, () -> plan(2, 3, 4, 5))
+                .cure();
+        assertTrue(cure.contains("nodes [1] have logs in set-aside"), cure);
     }
 
     @Test
@@ -788,5 +916,28 @@ class LostMajorityTest {
         cluster.run(2_000);
         append("d");
         assertEquals(4, VirtualCluster.marks(cluster.node(1), orders).highWatermark());
+    }
+
+    @Test
+    @DisplayName("says on both sides that one adopted node waits for a peer that is down, and goes on with that peer")
+    void oneAdoptedWithoutPeer() {
+        start(3);
+        cluster.node(3).kill();
+        cluster.node(1).kill();
+        cluster.node(1).restore(cluster.node(1).backup().copy(1));
+        cluster.node(1).adopt();
+        cluster.node(1).start();
+        cluster.run(3_000);
+
+        for (int node : List.of(1, 2)) {
+            String warnings = cluster.node(node).api().view().warnings().toString();
+            assertTrue(warnings.contains("otherwise start the nodes that are down"), warnings);
+        }
+
+        cluster.node(3).start();
+        cluster.awaitReady();
+        awaitClocks();
+        append("c");
+        assertEquals(3, VirtualCluster.marks(cluster.node(1), orders).highWatermark());
     }
 }

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 public final class LifeFile {
     private static final String NAME = "LIFE";
     private static final long MAGIC = 0x5152544C4946450AL;
-    private static final int MAX_BODY_BYTES = 64 << 10;
+    private static final int MAX_BODY_BYTES = 4 << 20;
 
     private final CheckedFile file;
 

@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.admission;
 
 import io.quorate.internal.v1.StoredLife;
+import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.seam.Life;
@@ -32,7 +33,7 @@ public final class Lives {
     /** A peer shows its life at least once a second while it runs. */
     private static final long HEARD_LASTS_NANOS = 5_000_000_000L;
 
-    private record Heard(long lifeId, long nanos) {}
+    private record Heard(Life life, long nanos) {}
 
     private final GuardedLoop loop;
     private final Executor executor;
@@ -94,12 +95,17 @@ public final class Lives {
             return;
         }
         if (life.supersedes(own, diskId)) {
-            change(latest.toBuilder().setSupersededBy(peer.value()).build(), () -> {});
+            change(
+                    latest.toBuilder()
+                            .setSupersededBy(peer.value())
+                            .setSupersedingLife(life.id())
+                            .build(),
+                    () -> {});
             return;
         }
-        strangers.put(peer, new Heard(life.id(), loop.clock().nanoTime()));
+        strangers.put(peer, new Heard(life, loop.clock().nanoTime()));
         long behind = strangers.values().stream()
-                .filter(heard -> heard.lifeId() == latest.getPrevious().getId())
+                .filter(heard -> heard.life().id() == latest.getPrevious().getId())
                 .count();
         if (own.tentative() && nodes - behind <= nodes / 2) {
             LOG.info("nodes {} were not adopted, so this node goes on in their history", ids());
@@ -128,8 +134,13 @@ public final class Lives {
         } else if (own.tentative()) {
             warnings.raise(
                     WARNING,
-                    "this node was adopted, but nodes " + ids() + " were not, so they cannot work together:"
-                            + " if all nodes were restored, stop those and run `quorate node adopt DIR` there too");
+                    "this node was adopted, but nodes " + ids() + " were not, so they cannot work together: "
+                            + DirectoryAdvice.AFTER_PARTIAL_ADOPTION);
+        } else if (strangers.values().stream().allMatch(heard -> heard.life().tentative())) {
+            warnings.raise(
+                    WARNING,
+                    "nodes " + ids() + " were adopted, but this node was not, so they cannot work together: "
+                            + DirectoryAdvice.AFTER_PARTIAL_ADOPTION);
         } else {
             warnings.raise(
                     WARNING,

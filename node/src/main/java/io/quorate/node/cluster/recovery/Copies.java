@@ -14,15 +14,11 @@ import java.util.Set;
 
 /** The logs that the survivors have of one group, and what follows from them. */
 final class Copies {
-    /**
-     * Raft's order of logs. Among equals, an intact one wins, and then one with a tenure: in the other, an earlier plan may
-     * have replaced damaged records by empty ones.
-     */
+    /** Raft's order of logs. Among equals, an intact one wins. */
     private static final Comparator<Copy> NEWER = Comparator.comparingLong(
                     (Copy copy) -> copy.log().getLastTerm())
             .thenComparingLong(copy -> copy.log().getLastIndex())
-            .thenComparing(Copy::isIntact)
-            .thenComparing(copy -> copy.log().hasTenure());
+            .thenComparing(Copy::isIntact);
 
     /** @param trusted whether the directory has all that its node has acknowledged */
     record Copy(NodeId node, SurveyedLog log, boolean trusted) {

@@ -78,12 +78,20 @@ public final class Plan {
         lines.add("cluster '" + message.getClusterId() + "' goes on with nodes "
                 + ids(message.getSurvivorsList().stream().map(PlannedSurvivor::getNode)) + ", without nodes "
                 + ids(message.getGoneList().stream()));
-        message.getGroupsList().forEach(group -> lines.add(nameOf(group) + ": " + fateOf(group)));
+        message.getGroupsList().forEach(group -> lines.add(nameOf(group) + ": " + fateOf(group) + moreOf(group)));
         for (PlannedSurvivor survivor : message.getSurvivorsList()) {
             if (survivor.getSetAsideCount() > 0) {
                 lines.add("node " + survivor.getNode().getNode().getNodeId() + " moves the logs of groups "
                         + survivor.getSetAsideList() + " to set-aside, and needs room for new copies beside them");
             }
+        }
+        if (message.getNodesWithSetAsideCount() > 0) {
+            lines.add("warning: " + describeSetAside(message.getNodesWithSetAsideList()));
+        }
+        if (message.getSupersededByCount() > 0) {
+            lines.add("warning: nodes " + message.getSupersededByList() + " have gone on after another recovery or"
+                    + " restore; this plan gives up their records and stops them, so apply it only if they have lost"
+                    + " their disks");
         }
         if (groupOf(message.getGroups(0)).verdict() != Verdict.COMPLETE) {
             lines.add("warning: the latest topics may be missing, and deleted ones may be back");
@@ -100,6 +108,11 @@ public final class Plan {
                     + " survivor, they can serve as the old cluster");
         }
         return lines;
+    }
+
+    static String describeSetAside(List<Integer> nodes) {
+        return "nodes " + nodes + " have logs in set-aside, which no plan uses, though they may have records that no"
+                + " other log has: `quorate log dump DIR/set-aside/group-ID-N --records` prints them";
     }
 
     private static List<Integer> ids(Stream<SurveyedPeer> nodes) {
@@ -127,6 +140,13 @@ public final class Plan {
                                 ? "; the best log is damaged, and empty entries replace the damaged ones"
                                 : "");
         };
+    }
+
+    private static String moreOf(PlannedGroup group) {
+        return group.getMoreSetAsideOnCount() == 0
+                ? ""
+                : "; more records may be in set-aside/group-" + group.getGroupId() + "-N of nodes "
+                        + group.getMoreSetAsideOnList();
     }
 
     private static String lackOf(PlannedGroup group) {

@@ -45,7 +45,7 @@ import java.util.stream.Stream;
  *   <li>The plan is stored. From now on no node starts here, and the plan is not needed again.
  *   <li>Logs that are not kept are set aside.
  *   <li>Each log that goes on from this node gets the entries that make it the only voter.
- *   <li>The peers and the life are written.
+ *   <li>The peers and the life are written. The life notes how the plan has found those logs, for a later plan.
  *   <li>The stored plan is removed.
  * </ol>
  *
@@ -77,15 +77,28 @@ final class PlanExecution {
                         "to keep its records, inspect all survivors again, and make a new plan"));
     }
 
-    /** @throws RecoveryRefusedException if the logs are not those on which the plan rests */
+    /** @throws RecoveryRefusedException if the directory is not the one on which the plan rests */
     void checkUnchanged() {
-        SurvivorReport now = Survey.of(node);
-        if (!Survey.digest(now).equals(self.getDigest())
-                || now.getLogsList().stream().anyMatch(log -> log.getTerm() >= life.generation())) {
-            throw new RecoveryRefusedException(
-                    "the directory of node " + node.id().value() + " has changed since it was inspected",
-                    "stop all survivors, inspect all of them again, and make a new plan");
+        SurvivorReport.Builder now = Survey.of(node).toBuilder();
+        if (now.getLife().getSupersedingLife() == life.id()) {
+            // The node was started too early, and has met a survivor that has this plan.
+            now.getLifeBuilder().clearSupersededBy().clearSupersedingLife();
         }
+        if (Survey.digest(now.build()).equals(self.getDigest())
+                && now.getLogsList().stream().allMatch(log -> log.getTerm() < life.generation())) {
+            return;
+        }
+        String changed = "the directory of node " + node.id().value() + " has changed since it was inspected";
+        int by = now.getLife().getSupersededBy();
+        if (by != 0) {
+            throw new RecoveryRefusedException(
+                    changed + ", and node " + by + " has gone on after another recovery or restore; this plan could"
+                            + " stop the nodes that serve now",
+                    "if you still need a plan, make a new one from all nodes that have their disks, node " + by
+                            + " too");
+        }
+        throw new RecoveryRefusedException(
+                changed, "stop all survivors, inspect all of them again, and make a new plan");
     }
 
     void run() {
@@ -117,14 +130,9 @@ final class PlanExecution {
         writePeers();
         node.committed().delete();
         node.directory().stamps().adopt();
-        StoredLife before = node.life().read();
-        if (before.getLife().getId() != life.id()) {
-            node.life()
-                    .write(StoredLife.newBuilder()
-                            .setLife(plan.getLife())
-                            .setPrevious(before.getLife())
-                            .build());
-        }
+        StoredLife.Builder next = StoredLife.newBuilder().setLife(plan.getLife());
+        restarted.values().forEach(group -> next.addRestarted(group.toBuilder().clearTopic()));
+        node.life().write(next.build());
         node.plan().delete();
     }
 

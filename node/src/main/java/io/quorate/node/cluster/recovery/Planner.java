@@ -51,12 +51,18 @@ final class Planner {
         registrySource = registryCopies
                 .best()
                 .filter(copy -> copy.log().getLastIndex() > 0)
-                .orElseThrow(() -> new RecoveryRefusedException(
-                        "no survivor has an intact registry, so the topics of their logs are unknown",
-                        "restore a backup, or save the records with `quorate log dump DIR --group ID --records`"))
+                .orElseThrow(() -> withoutRegistry(survivors.withLogsSetAside()))
                 .node();
-        registry =
-                Objects.requireNonNull(survivors.reports().get(registrySource)).getRegistry();
+        SurvivorReport source = Objects.requireNonNull(survivors.reports().get(registrySource));
+        survivors.checkLogsBelongTo(source);
+        registry = source.getRegistry();
+    }
+
+    private static RecoveryRefusedException withoutRegistry(List<Integer> withLogsSetAside) {
+        return new RecoveryRefusedException(
+                "no survivor has an intact registry, so the topics of their logs are unknown",
+                "restore a backup, or save the records with `quorate log dump DIR --group ID --records`"
+                        + (withLogsSetAside.isEmpty() ? "" : "; " + Plan.describeSetAside(withLogsSetAside)));
     }
 
     /** @param lifeId a random number, not 0 */
@@ -66,7 +72,9 @@ final class Planner {
                 .setClusterId(survivors.reports().values().iterator().next().getClusterId())
                 .setLife(LifeCodec.encode(nextLife(lifeId, nowMillis)))
                 .setHasUsers(registry.getHasUsers())
-                .addGroups(PlannedGroup.newBuilder()
+                .addAllSupersededBy(survivors.supersededBy())
+                .addAllNodesWithSetAside(survivors.withLogsSetAside())
+                .addGroups(keepingBest(registryCopies)
                         .setVerdict(registryCopies.isComplete() ? Verdict.VERDICT_COMPLETE : Verdict.VERDICT_MAY_LACK)
                         .setSourceNodeId(registrySource.value())
                         .setTenure(nextAdmission(registrySource.value())));
@@ -130,18 +138,17 @@ final class Planner {
         List<Long> disks = new ArrayList<>(before.formerDisks());
         survivors.peers().forEach(peer -> disks.add(peer.getNode().getDiskId()));
         // The life that has superseded the survivors is one jump ahead of them, and its readers must see a break too.
-        long jump = survivors.areSuperseded() ? 2 * Breaks.JUMP : Breaks.JUMP;
+        long jump = survivors.supersededBy().isEmpty() ? Breaks.JUMP : 2 * Breaks.JUMP;
         return new Life(id, Math.max(nowMillis, before.sinceMillis() + 1), term + jump, groupId + jump, disks, false);
     }
 
     private PlannedGroup decide(SurveyedPartition partition) {
         Copies copies = new Copies(survivors.copiesOf(partition.getGroupId()), partition.getFoundersList());
-        PlannedGroup.Builder group = PlannedGroup.newBuilder()
+        PlannedGroup.Builder group = keepingBest(copies)
                 .setGroupId(partition.getGroupId())
                 .setTopic(partition.getTopic())
                 .setPartition(partition.getPartition());
         Optional<Copies.Copy> best = copies.best();
-        best.ifPresent(copy -> group.setNextOffset(copy.log().getNextOffset()).setDamaged(!copy.isIntact()));
         if (copies.isComplete()) {
             group.setVerdict(Verdict.VERDICT_COMPLETE).setSafeOffset(group.getNextOffset());
         } else if (best.isPresent()) {
@@ -158,7 +165,29 @@ final class Planner {
                             .value())
                     .setTenure(checked(tenure, partition.getTopic() + "/" + partition.getPartition()));
         }
+        if (!copies.isComplete()) {
+            group.addAllMoreSetAsideOn(withMoreSetAside(partition.getGroupId(), best));
+        }
         return group.build();
+    }
+
+    private static PlannedGroup.Builder keepingBest(Copies copies) {
+        PlannedGroup.Builder group = PlannedGroup.newBuilder();
+        copies.best().ifPresent(copy -> group.setLastTerm(copy.log().getLastTerm())
+                .setLastIndex(copy.log().getLastIndex())
+                .setNextOffset(copy.log().getNextOffset())
+                .setDamaged(!copy.isIntact()));
+        return group;
+    }
+
+    /** The best log need not have the records behind the damage of another one, nor those of another life. */
+    private Set<Integer> withMoreSetAside(long groupId, Optional<Copies.Copy> best) {
+        Set<Integer> nodes = new TreeSet<>(survivors.withLogSetAside(groupId));
+        survivors.copiesOf(groupId).stream()
+                .filter(copy -> !best.equals(Optional.of(copy)))
+                .filter(copy -> !copy.isIntact() || survivors.knowOfAnotherLife())
+                .forEach(copy -> nodes.add(copy.node().value()));
+        return nodes;
     }
 
     /** Prefers a node that is to hold the partition anyway. */

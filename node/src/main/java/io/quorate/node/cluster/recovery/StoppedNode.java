@@ -103,11 +103,20 @@ record StoppedNode(Disk disk, DataDirectory directory, String clusterId, NodeId 
         return List.copyOf(groups);
     }
 
+    /** The groups that have a log in {@code set-aside}, in order. */
+    List<Long> groupsSetAside() {
+        return logsSetAside().stream()
+                .map(log -> Long.valueOf(String.valueOf(log.getFileName()).split("-", 3)[1]))
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
     List<Path> logsSetAside() {
         Path aside = root().resolve(DataDirectory.SET_ASIDE);
         try {
             return disk.list(aside).stream()
-                    .filter(name -> name.startsWith("group-"))
+                    .filter(name -> name.matches("group-[0-9]{1,18}-.*"))
                     .map(aside::resolve)
                     .toList();
         } catch (IOException e) {

@@ -3,6 +3,8 @@ package io.quorate.node.cluster.recovery;
 
 import com.google.protobuf.ByteString;
 import io.quorate.internal.v1.MemberDisk;
+import io.quorate.internal.v1.PlannedGroup;
+import io.quorate.internal.v1.StoredLife;
 import io.quorate.internal.v1.SurveyedLog;
 import io.quorate.internal.v1.SurveyedRegistry;
 import io.quorate.internal.v1.SurvivorReport;
@@ -21,7 +23,6 @@ import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.replication.hosting.LogTenure;
-import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.TermStarts;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.TreeMap;
 
 /**
  * Reads every log of a stopped node, and reports what a plan needs to know. It changes nothing. Damage is reported. Any
@@ -45,6 +47,8 @@ final class Survey {
     private final Journal journal;
     private final KnownPeers known;
     private final Map<Long, Long> committed;
+    private final StoredLife life;
+    private final Map<Long, PlannedGroup> restarted = new TreeMap<>();
     private final SurvivorReport.Builder report = SurvivorReport.newBuilder();
 
     private Survey(StoppedNode node) {
@@ -52,6 +56,8 @@ final class Survey {
         journal = node.readJournal();
         known = node.peers().read().orElse(KnownPeers.EMPTY);
         committed = node.committed().read();
+        life = node.life().read();
+        life.getRestartedList().forEach(group -> restarted.put(group.getGroupId(), group));
     }
 
     /** @throws StorageException if the directory cannot be read, or a newer release wrote it */
@@ -66,8 +72,7 @@ final class Survey {
     /** Covers all that a start without a majority leaves as it is. A plan stays right while this is the same. */
     static ByteString digest(SurvivorReport report) {
         SurvivorReport.Builder stable =
-                report.toBuilder().clearStart().clearRenewal().clearPeers();
-        stable.getLifeBuilder().clearSupersededBy();
+                report.toBuilder().clearStart().clearRenewal().clearPeers().clearSetAside();
         // A description of damage has the path, and the directory may be mounted elsewhere.
         stable.getLogsBuilderList().forEach(log -> log.clearTerm()
                 .clearCommittedOffset()
@@ -85,7 +90,8 @@ final class Survey {
         report.setClusterId(node.clusterId())
                 .setNode(member(
                         node.id(), known.admission().orElse(0), node.directory().incarnation()))
-                .setLife(node.life().read())
+                .setLife(life.toBuilder().clearRestarted())
+                .addAllSetAside(node.groupsSetAside())
                 .setDoubtful(known.admission().isEmpty() || stamps.isOutdated() || stamps.isCopy());
         stamps.latest().ifPresent(stamp -> report.setStart(stamp.start()).setRenewal(stamp.renewal()));
         known.nodes().forEach((id, peer) -> report.addPeersBuilder()
@@ -124,10 +130,13 @@ final class Survey {
             return unusable(damage.get().asException());
         }
         SurveyedLog.Builder log = intactPart(store, damage);
-        long lastIndex = store.recovered().terms().lastIndex();
-        boolean endsWithPlan = damage.isEmpty() && log.getLastIndex() < lastIndex;
         long covered = store.latestSnapshot().map(Snapshot::nextOffset).orElse(0L);
         log.setCommittedOffset(Math.min(log.getNextOffset(), Math.max(covered, committed.getOrDefault(groupId, 0L))));
+        // The first leader after a plan has a higher term.
+        Optional<PlannedGroup> unserved = Optional.ofNullable(restarted.get(groupId))
+                .filter(planned -> store.recovered().terms().last().term()
+                        <= life.getLife().getGeneration());
+        unserved.ifPresent(planned -> reportAsBefore(planned, log));
         if (damage.isPresent()) {
             // Only in memory. A plan must not choose a log on which its execution would fail.
             DamagedEntries.giveUp(store);
@@ -143,7 +152,7 @@ final class Survey {
         }
         LogTenure tenure = LogTenure.of(node.disk(), node.root(), node.id(), groupId, group);
         // A plan has made this node the only voter. That does not show that the log has all committed entries.
-        if (!endsWithPlan) {
+        if (unserved.isEmpty()) {
             (groupId == REGISTRY ? known.admission() : tenure.current()).ifPresent(log::setTenure);
         }
         tenure.members()
@@ -155,7 +164,7 @@ final class Survey {
         return log.setHighestTenure(tenure.highest());
     }
 
-    private SurveyedLog.Builder intactPart(LogStore store, Optional<Damage> damage) {
+    private static SurveyedLog.Builder intactPart(LogStore store, Optional<Damage> damage) {
         TermStarts terms = store.recovered().terms();
         long last = damage.map(found -> Math.min(found.firstIndex() - 1, terms.lastIndex()))
                 .orElse(terms.lastIndex());
@@ -165,7 +174,6 @@ final class Survey {
                     ? store.firstOffset()
                     : store.read(last, last, 1).get(0).nextOffset();
         }
-        last = beforeEntriesOfPlan(store, last);
         return SurveyedLog.newBuilder()
                 .setDamage(damage.map(found -> found.asException().getMessage()).orElse(""))
                 .setLastIndex(last)
@@ -175,20 +183,19 @@ final class Survey {
     }
 
     /**
-     * Leaves out the entries of a plan if the log ends with them. They must not make it newer than the log of a survivor
-     * to which that plan was not applied. They begin their term with a membership, and a leader begins with a no-op.
+     * Reports a log as the last plan has found it. The entries of plans must not make it newer than the log of a survivor
+     * that has got none, and the empty entries that replace damaged ones must not make it intact.
      */
-    private long beforeEntriesOfPlan(LogStore store, long last) {
-        TermStarts terms = store.recovered().terms();
-        if (last < store.firstIndex()
-                || !terms.knows(last - 1)
-                || terms.termAt(last) != report.getLife().getLife().getGeneration()) {
-            return last;
+    private static void reportAsBefore(PlannedGroup planned, SurveyedLog.Builder log) {
+        if (planned.getLastIndex() < log.getLastIndex()) {
+            log.setLastIndex(planned.getLastIndex())
+                    .setLastTerm(planned.getLastTerm())
+                    .setNextOffset(planned.getNextOffset());
         }
-        long first = terms.firstIndexOfTermAt(last);
-        boolean isOfPlan = first >= store.firstIndex()
-                && store.read(first, first, 1).get(0).type() == EntryType.MEMBERSHIP;
-        return isOfPlan ? first - 1 : last;
+        log.setCommittedOffset(Math.min(planned.getSafeOffset(), log.getNextOffset()));
+        if (planned.getDamaged() && log.getDamage().isEmpty()) {
+            log.setDamage("an earlier plan has replaced damaged entries by empty ones");
+        }
     }
 
     /** Applies entries of unknown fate too, since they may have been acknowledged. */

@@ -4,14 +4,18 @@ package io.quorate.node.cluster.recovery;
 import io.quorate.internal.v1.MemberDisk;
 import io.quorate.internal.v1.StoredLife;
 import io.quorate.internal.v1.SurveyedLog;
+import io.quorate.internal.v1.SurveyedPartition;
 import io.quorate.internal.v1.SurveyedPeer;
 import io.quorate.internal.v1.SurvivorReport;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.cluster.admission.LifeCodec;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.seam.Life;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -20,6 +24,7 @@ import java.util.stream.Stream;
 final class Survivors {
     private final SortedMap<NodeId, SurvivorReport> reports = new TreeMap<>();
     private final SortedMap<Long, List<Copies.Copy>> copies = new TreeMap<>();
+    private final SortedMap<Long, List<Integer>> setAside = new TreeMap<>();
     private final StoredLife latest;
 
     /** @throws RecoveryRefusedException if the reports do not belong together */
@@ -35,6 +40,9 @@ final class Survivors {
                 copies.computeIfAbsent(log.getGroupId(), first -> new ArrayList<>())
                         .add(new Copies.Copy(node, log, trusted));
             }
+            for (long groupId : report.getSetAsideList()) {
+                setAside.computeIfAbsent(groupId, first -> new ArrayList<>()).add(node.value());
+            }
         });
     }
 
@@ -46,18 +54,68 @@ final class Survivors {
                             + first.getNode().getNodeId() + " to cluster '" + first.getClusterId() + "'",
                     "give only the reports of one cluster");
         }
-        // Two lives meet if a plan was applied to some survivors, and then had to be made again.
-        long life = report.getLife().getLife().getId();
-        if (life != latest.getLife().getId()
-                && !(latest.hasPrevious() && life == latest.getPrevious().getId())) {
-            throw new RecoveryRefusedException(
-                    "the directory of node " + node + " is from before an earlier recovery or restore",
-                    "leave its report out, and name it in --gone");
+        for (SurvivorReport other : reports.values()) {
+            if (haveServedSideBySide(other, report)) {
+                throw differentHistories(other, report);
+            }
         }
         if (reports.put(new NodeId(node), report) != null) {
             throw new RecoveryRefusedException(
                     "there are two reports of node " + node, "give only the one of its newest directory");
         }
+    }
+
+    /**
+     * Lives meet if survivors have got different plans, or none. That does no harm: a log that has served in a later life
+     * has far higher terms, and wins. But the terms of two lives without a break between them decide nothing.
+     */
+    private static boolean haveServedSideBySide(SurvivorReport one, SurvivorReport other) {
+        Life a = LifeCodec.decode(one.getLife().getLife());
+        Life b = LifeCodec.decode(other.getLife().getLife());
+        return a.id() != b.id()
+                && hasServed(one)
+                && hasServed(other)
+                && !Breaks.lieBetween(a.generation(), b.generation())
+                && !Breaks.lieBetween(b.generation(), a.generation());
+    }
+
+    private static boolean hasServed(SurvivorReport report) {
+        long lowest = report.getLife().getLife().getGeneration();
+        return report.getLogsList().stream().anyMatch(log -> log.getLastTerm() >= lowest);
+    }
+
+    /**
+     * Two histories may give one group id to different partitions. Neither must get the records of the other.
+     *
+     * @param source the report with the registry that the plan keeps
+     */
+    void checkLogsBelongTo(SurvivorReport source) {
+        Map<Long, GroupName> kept = namesIn(source);
+        for (SurvivorReport report : reports.values()) {
+            Map<Long, GroupName> own = namesIn(report);
+            if (report.getLogsList().stream()
+                    .map(log -> own.get(log.getGroupId()))
+                    .anyMatch(name -> name != null && !name.equals(kept.getOrDefault(name.groupId(), name)))) {
+                throw differentHistories(source, report);
+            }
+        }
+    }
+
+    private static Map<Long, GroupName> namesIn(SurvivorReport report) {
+        Map<Long, GroupName> names = new TreeMap<>();
+        for (SurveyedPartition partition : report.getRegistry().getPartitionsList()) {
+            long groupId = partition.getGroupId();
+            names.put(groupId, new GroupName(groupId, partition.getTopic(), partition.getPartition()));
+        }
+        return names;
+    }
+
+    private static RecoveryRefusedException differentHistories(SurvivorReport one, SurvivorReport other) {
+        return new RecoveryRefusedException(
+                "nodes " + one.getNode().getNodeId() + " and " + other.getNode().getNodeId()
+                        + " have gone on in different histories, and a plan can keep only one",
+                "choose one, and name the nodes of the other in --gone; keep their directories, because only those have"
+                        + " their records: `quorate log dump DIR --group ID --records` prints them");
     }
 
     /** Whether another survivor has seen a later start or a later disk of the node. */
@@ -75,18 +133,34 @@ final class Survivors {
     }
 
     boolean knowOfAnotherLife() {
-        return areSuperseded()
+        return !supersededBy().isEmpty()
                 || reports.values().stream()
                         .anyMatch(report -> report.getLife().getLife().getId()
                                 != latest.getLife().getId());
     }
 
-    /** Whether the cluster has gone on in a later life than that of any survivor. */
-    boolean areSuperseded() {
+    /** The nodes that have gone on in a later life than that of any survivor. */
+    List<Integer> supersededBy() {
         return reports.values().stream()
                 .map(SurvivorReport::getLife)
-                .anyMatch(stored -> stored.getSupersededBy() != 0
-                        && stored.getLife().getId() == latest.getLife().getId());
+                .filter(stored -> stored.getLife().getId() == latest.getLife().getId())
+                .map(StoredLife::getSupersededBy)
+                .filter(node -> node != 0)
+                .distinct()
+                .toList();
+    }
+
+    /** The nodes that have logs in {@code set-aside}. */
+    List<Integer> withLogsSetAside() {
+        return reports.values().stream()
+                .filter(report -> report.getSetAsideCount() > 0)
+                .map(report -> report.getNode().getNodeId())
+                .toList();
+    }
+
+    /** The nodes that have a log of the group in {@code set-aside}. */
+    List<Integer> withLogSetAside(long groupId) {
+        return setAside.getOrDefault(groupId, List.of());
     }
 
     SortedMap<NodeId, SurvivorReport> reports() {

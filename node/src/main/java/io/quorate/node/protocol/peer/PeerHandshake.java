@@ -110,7 +110,7 @@ record PeerHandshake(
         onOtherLife.accept(new NodeId(hello.getNodeId()), other);
         int older = other.sinceMillis() < own.sinceMillis() ? hello.getNodeId() : self.value();
         String cure = own.tentative() || other.tentative()
-                ? "; a restore needs `quorate node adopt` on every node"
+                ? "; " + DirectoryAdvice.AFTER_PARTIAL_ADOPTION
                 : "; unless another machine is node " + older + " by now, "
                         + DirectoryAdvice.startAnew(older, DirectoryAdvice.ITS_DIRECTORY);
         return "the cluster was recovered or restored, and node " + older + " is from before that" + cure
