@@ -30,13 +30,36 @@ spec:
             - sh
             - -c
             - |
-              [ "$NODES" != {{ $nodes }} ] || exit 0
-              echo "that revision has {{ $nodes }} nodes, but the cluster has $NODES, and only an upgrade can change that."
+              if [ "$NODES" != {{ $nodes }} ]; then
+                echo "that revision has {{ $nodes }} nodes, but the cluster has $NODES, and only an upgrade can change that."
+              elif [ "${WANTED:-$NODES}" -lt {{ $nodes }} ]; then
+                echo "that revision has {{ $nodes }} nodes, but an unfinished upgrade to $WANTED may have removed some; repeat that upgrade."
+              else
+                exit 0
+              fi
               echo "Nothing has changed. Helm takes no upgrade until you delete its record of this rollback:"
               echo "  kubectl -n {{ .Release.Namespace }} delete secret -l owner=helm,name={{ $name }},status=pending-rollback"
               exit 1
           env:
             - {name: NODES, valueFrom: {configMapKeyRef: {name: {{ quote $name }}, key: nodes}}}
+            - {name: WANTED, valueFrom: {configMapKeyRef: {name: {{ $name }}-wanted, key: nodes, optional: true}}}
+
+{{- if or (lt $nodes $nodesBefore) (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-wanted")) }}
+---
+# A shrink removes nodes before Helm changes any object. This tells a rollback of it, and each later upgrade corrects it.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-wanted
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook-weight: "-1"
+    helm.sh/hook-delete-policy: before-hook-creation
+data:
+  nodes: {{ quote $nodes }}
+{{- end }}
 
 {{- if and (or $before .Values.settings .Values.javaOptions) (ne (include "quorate.podDigest" .) ($before.pod | default "")) }}
 ---

@@ -253,9 +253,7 @@ final class Procedures {
         release.set("nodes", "5");
         release.helm("--wait --timeout 1ms").refused("UPGRADE FAILED");
         String forgotten = growthJobs().get(0);
-        String cure = "kubectl -n shop delete secret -l owner=helm,name=log,status=pending-rollback";
-        Command.run("helm -n shop rollback log --timeout 3m").refused(cure);
-        Command.run(cure).succeeded();
+        assertRollbackIsRefused("the cluster has 5");
 
         release.helm("--wait --wait-for-jobs").succeeded();
 
@@ -263,6 +261,14 @@ final class Procedures {
         release.awaitPods(5, List.of());
         assertTrue(release.stillRun(before), "an old pod has restarted");
         assertEquals(List.of(1, 2, 3, 4, 5), nodesWithReplicas());
+    }
+
+    private static void assertRollbackIsRefused(String cause) {
+        String cure = "kubectl -n shop delete secret -l owner=helm,name=log,status=pending-rollback";
+        Command rollback = Command.run("helm -n shop rollback log --timeout 3m");
+        rollback.refused(cause);
+        rollback.refused(cure);
+        Command.run(cure).succeeded();
     }
 
     private List<String> growthJobs() {
@@ -287,12 +293,16 @@ final class Procedures {
         release.awaitPods(5, stopped);
     }
 
+    /** The operator stops the first upgrade. Its Job finds no worker until then, so it cannot have finished. */
     private void shrink() throws Exception {
         List<Pod> before = release.pods();
-        // An unfinished shrink leaves such a Job. The namespace refuses its pod.
-        release.kubectl("create job log-shrink --image none").succeeded();
-        release.helm("").refused("an unfinished upgrade may have removed some");
         release.set("nodes", "3");
+        release.kubectl("cordon a1 a2 b1 b2 c1").succeeded();
+        release.helm("& kubectl -n shop wait --for=create job/log-shrink --timeout 3m; kill $!; wait $!")
+                .refused("UPGRADE FAILED");
+        release.kubectl("uncordon a1 a2 b1 b2 c1").succeeded();
+        release.helm("--set nodes=5").refused("an unfinished upgrade may have removed some");
+        assertRollbackIsRefused("an unfinished upgrade to 3 may have removed some");
 
         release.helm("--wait").succeeded();
 
