@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.container;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.github.dockerjava.api.exception.NotFoundException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.testcontainers.DockerClientFactory;
-import org.testcontainers.images.builder.ImageFromDockerfile;
 import org.testcontainers.utility.DockerImageName;
 
 /**
@@ -18,6 +19,7 @@ import org.testcontainers.utility.DockerImageName;
  * and the default of the Dockerfile.
  */
 public final class NodeImage {
+    private static final String NAME = "quorate-under-test:latest";
     private static final String LOCAL_BASE = "quorate-base:local";
     private static final Path REPOSITORY = Path.of("..").toAbsolutePath().normalize();
 
@@ -30,30 +32,34 @@ public final class NodeImage {
         return DockerImageName.parse(given != null ? given : build());
     }
 
+    /** The command builds it, as for users. So docker compose and later suites find its layers in Docker's cache. */
     private static String build() {
-        Path distribution = REPOSITORY.resolve("cli/target/quorate");
-        if (!Files.isDirectory(distribution.resolve("lib"))) {
+        if (!Files.isDirectory(REPOSITORY.resolve("cli/target/quorate/lib"))) {
             DockerEngine.giveUp("cli/target/quorate is not built: run the tests with mvn verify");
         }
-        // In CI the image stays, so that a later suite finds its layers in Docker's cache.
-        ImageFromDockerfile image = new ImageFromDockerfile("quorate-under-test:latest", System.getenv("CI") == null)
-                .withFileFromPath("Dockerfile", REPOSITORY.resolve("deploy/Dockerfile"));
-        // The Dockerfile deletes the build's archive of classes, which is larger than all other files together.
-        try (Stream<Path> files = Files.walk(distribution)) {
-            files.filter(file -> Files.isRegularFile(file)
-                            && !file.getFileName().toString().contains(".jsa"))
-                    .forEach(file ->
-                            image.withFileFromPath(REPOSITORY.relativize(file).toString(), file));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        baseImage().ifPresent(base -> image.withBuildArg("BASE_IMAGE", base));
+        List<String> command = new ArrayList<>(List.of("docker", "build", "-f", "deploy/Dockerfile", "-t", NAME, "."));
+        baseImage().ifPresent(base -> command.addAll(List.of("--build-arg", "BASE_IMAGE=" + base)));
         try {
-            return image.get();
-        } catch (RuntimeException e) {
-            DockerEngine.giveUp("the image cannot be built (no registry? deploy/base-image makes a base): " + e);
-            throw e;
+            Process docker = new ProcessBuilder(command)
+                    .directory(REPOSITORY.toFile())
+                    .redirectErrorStream(true)
+                    .start();
+            String output = new String(docker.getInputStream().readAllBytes(), UTF_8);
+            if (docker.onExit().join().exitValue() != 0) {
+                DockerEngine.giveUp(
+                        "the image cannot be built (no registry? deploy/base-image makes a base):\n" + output);
+            }
+        } catch (IOException e) {
+            DockerEngine.giveUp("the command docker, which builds the image, cannot be run: " + e);
         }
+        if (System.getenv("CI") == null) {
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> DockerClientFactory.instance()
+                    .client()
+                    .removeImageCmd(NAME)
+                    .withForce(true)
+                    .exec()));
+        }
+        return NAME;
     }
 
     private static Optional<String> baseImage() {
