@@ -63,6 +63,7 @@ settings: {}
 secrets: []
 # text or json
 logFormat: text
+# Further options of the JVM. Its sizes follow from memory.
 javaOptions: ""
 
 # Lets an upgrade stop a pod although another one is down, so that partitions may lose their majority. Set it for one command only.

@@ -12,6 +12,9 @@
 {{- else if regexMatch `\s` .Values.image }}
 {{- fail (printf "image is %q, but must have no spaces" .Values.image) }}
 {{- end }}
+{{- with regexFind `-Xm[xs]\S*|-XX:(MaxHeapSize|MaxDirectMemorySize|MaxRAM)\S*` (.Values.javaOptions | default "") }}
+{{- fail (printf "javaOptions has %s, but a node must fit the limit of its pod; set memory instead" .) }}
+{{- end }}
 {{- if lt (int (include "quorate.memoryMi" .)) 1280 }}
 {{- fail (printf "memory is %s, but a node needs at least 1280Mi" .Values.memory) }}
 {{- end }}

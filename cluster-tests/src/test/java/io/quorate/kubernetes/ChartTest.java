@@ -41,6 +41,7 @@ class ChartTest {
             cpu=half                                  | such as 2, 0.5 or 500m
             hosts={*.example}                         | without a wildcard
             memory=1Gi                                | at least 1280Mi
+            javaOptions=-Xss2m -Xmx4g                 | has -Xmx4g, but a node must fit the limit of its pod
             founders=5                                | only 3 nodes
             stopped={4}                               | the nodes are 1 to 3
             tls.source=none,service.type=LoadBalancer | strangers could read

@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The error of a command. It is printed as {@code error[REASON]: message} and {@code hint: ...}. */
 public final class CliException extends RuntimeException {
+    public static final String NO_NODE_HINT = "is the cluster running? quorate dev starts one here, --bootstrap names"
+            + " another. A port-forward ends with its pod";
+
     private static final long serialVersionUID = 1L;
 
     /** These reasons say that no node has served the request, but not why. */
@@ -117,9 +120,7 @@ public final class CliException extends RuntimeException {
         }
         boolean noneAnswers = (reason.equals("UNAVAILABLE") || reason.equals("DEADLINE_EXCEEDED"))
                 && e.number("answering_nodes").orElse(0) == 0;
-        return noneAnswers
-                ? "is the cluster running? quorate dev starts one here, --bootstrap names another"
-                : "quorate cluster status shows which nodes are missing";
+        return noneAnswers ? NO_NODE_HINT : "quorate cluster status shows which nodes are missing";
     }
 
     private static String hintFor(String reason) {

@@ -115,7 +115,8 @@ public final class Bundle implements AutoCloseable {
 
     /** Says on standard error how old the bundle is, and what it lacks. */
     public void introduce(Terminal terminal) {
-        terminal.error("as of " + manifest.time() + ", when the bundle was made");
+        terminal.error("as of " + manifest.time()
+                + ", when the bundle was made; the nodes' events may go on for some seconds");
         manifest.missing().forEach(gap -> terminal.error("warning: " + gap));
     }
 

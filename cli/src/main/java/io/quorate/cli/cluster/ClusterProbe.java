@@ -213,7 +213,7 @@ public final class ClusterProbe implements AutoCloseable {
                     ExitCode.UNAVAILABLE,
                     "UNAVAILABLE",
                     "no node answers at " + String.join(", ", bootstrap),
-                    "is the cluster running? quorate dev starts one here, --bootstrap names another",
+                    CliException.NO_NODE_HINT,
                     null);
         }
         if (answers.values().stream()

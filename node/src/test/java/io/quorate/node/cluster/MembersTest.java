@@ -293,6 +293,9 @@ class MembersTest {
                 () -> holds(cluster.node(3), partition(cluster, partition).groupId())
                         && VirtualCluster.marks(cluster.node(3), partition).highWatermark() == 3);
         assertEquals(List.of(1, 2, 3), metadataVoters(cluster));
+        String repeated =
+                cluster.change(new ClusterChange.ReadmitNode(3)).refusal().message();
+        assertTrue(repeated.contains("If an earlier readmission has taken effect"), repeated);
         // Node 3 counts for the majority again, so another node may fail.
         cluster.node(1).kill();
         append(cluster, partition, 1);

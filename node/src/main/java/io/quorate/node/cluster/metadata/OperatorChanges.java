@@ -182,14 +182,15 @@ final class OperatorChanges {
                     && reconciler.nodesOfMembers().size() <= 2;
             String advice = isNeeded
                     ? "keep that directory, since the cluster has no majority without it"
-                    : "to make it a new member, "
+                    : "make it a new member: "
                             + DirectoryAdvice.startAnew(readmit.nodeId(), DirectoryAdvice.ITS_DIRECTORY)
                             + DirectoryAdvice.onlyCopies(readmit.nodeId(), onlyCopies);
             request.refuse(
                     Reason.CHANGE_REFUSED,
                     readmit.nodeId(),
                     "node " + readmit.nodeId() + " does not ask to be readmitted: it is down, or it still has its data"
-                            + " directory; " + advice);
+                            + " directory. If an earlier readmission has taken effect, `quorate cluster status` shows"
+                            + " the node as up, and nothing is left to do. Otherwise " + advice);
             return;
         }
         Optional<Refusal> tooOld = reconciler.whyTooOld(node.get());
