@@ -479,11 +479,28 @@ class LostMajorityTest {
     }
 
     @Test
+    @DisplayName("calls a log complete that has served as the only voter, also if its node was adopted since")
+    void adoptedAfterServing() {
+        start(3);
+        stopAll();
+        recover(plan(2, 3), 1);
+        append("c");
+        stopAll();
+        cluster.node(1).adopt();
+
+        assertEquals(Verdict.COMPLETE, plan(2, 3).groups().get(1).verdict());
+    }
+
+    @ParameterizedTest(name = "adopted between the plans: {0}")
+    @ValueSource(booleans = {false, true})
     @DisplayName("calls nothing complete in a second plan only because the first has left one voter")
-    void secondPlanFromOnlyVoter() {
+    void secondPlanFromOnlyVoter(boolean isAdopted) {
         start(3);
         stopAll();
         apply(plan(2, 3), 1);
+        if (isAdopted) {
+            cluster.node(1).adopt();
+        }
 
         Plan second = plan(2, 3);
         recover(second, 1);

@@ -110,7 +110,12 @@ public final class Lives {
         if (own.tentative() && nodes - behind <= nodes / 2) {
             LOG.info("nodes {} were not adopted, so this node goes on in their history", ids());
             strangers.clear();
-            change(StoredLife.newBuilder().setLife(latest.getPrevious()).build(), () -> {});
+            change(
+                    latest.toBuilder()
+                            .setLife(latest.getPrevious())
+                            .clearPrevious()
+                            .build(),
+                    () -> {});
         }
     }
 

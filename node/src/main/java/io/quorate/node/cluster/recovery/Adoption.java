@@ -116,7 +116,7 @@ public final class Adoption {
                 groupId + Breaks.JUMP + age,
                 disks,
                 true);
-        return StoredLife.newBuilder()
+        return stored.toBuilder()
                 .setLife(LifeCodec.encode(next))
                 .setPrevious(LifeCodec.encode(before))
                 .build();

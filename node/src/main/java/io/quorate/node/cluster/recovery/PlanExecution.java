@@ -130,7 +130,8 @@ final class PlanExecution {
         writePeers();
         node.committed().delete();
         node.directory().stamps().adopt();
-        StoredLife.Builder next = StoredLife.newBuilder().setLife(plan.getLife());
+        StoredLife.Builder next =
+                StoredLife.newBuilder().setLife(plan.getLife()).setRestartedIn(life.generation());
         restarted.values().forEach(group -> next.addRestarted(group.toBuilder().clearTopic()));
         node.life().write(next.build());
         node.plan().delete();

@@ -134,8 +134,7 @@ final class Survey {
         log.setCommittedOffset(Math.min(log.getNextOffset(), Math.max(covered, committed.getOrDefault(groupId, 0L))));
         // The first leader after a plan has a higher term.
         Optional<PlannedGroup> unserved = Optional.ofNullable(restarted.get(groupId))
-                .filter(planned -> store.recovered().terms().last().term()
-                        <= life.getLife().getGeneration());
+                .filter(planned -> store.recovered().terms().last().term() <= life.getRestartedIn());
         unserved.ifPresent(planned -> reportAsBefore(planned, log));
         if (damage.isPresent()) {
             // Only in memory. A plan must not choose a log on which its execution would fail.
