@@ -23,7 +23,7 @@ final class Balancer implements AutoCloseable {
     Balancer(List<String> nodes) throws IOException {
         threads.execute(() -> {
             for (int turn = 0; !port.isClosed(); turn++) {
-                acceptFor(nodes.get(turn % nodes.size()));
+                acceptFor(nodes, turn);
             }
         });
     }
@@ -41,13 +41,14 @@ final class Balancer implements AutoCloseable {
         sockets.forEach(this::drop);
     }
 
-    private void acceptFor(String address) {
+    private void acceptFor(List<String> nodes, int turn) {
         Socket node = new Socket();
         try {
             Socket client = port.accept();
             sockets.add(client);
             sockets.add(node);
             try {
+                String address = nodes.get(turn % nodes.size());
                 int number = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
                 node.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), number));
             } finally {

@@ -9,6 +9,10 @@ import io.quorate.cli.Main;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.output.Terminal;
+import io.quorate.client.ClientConfig;
+import io.quorate.client.LogRecord;
+import io.quorate.client.Producer;
+import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.live.QuorateProcess.Outcome;
 import java.io.ByteArrayOutputStream;
@@ -22,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -207,10 +212,7 @@ class RollingRestartTest {
             Outcome grown = quorate("cluster", "resize", "4", "--peer", peer);
             assertEnds(ExitCode.OK, "[1, 2, 3, 4]", grown);
             assertEquals(List.of(), client.admin().rebalance(true).moves());
-            Outcome shrunk = quorate("cluster", "resize", "3");
-            assertEnds(ExitCode.OK, "node 4 is removed", shrunk);
-            LOG.info("{}{}", grown.errors(), shrunk.errors());
-            assertEnds(ExitCode.OK, "[1, 2, 3]", quorate("cluster", "resize", "3"));
+            shrinkThrough(fourth);
 
             Await.until("the client sees three nodes", LIMIT, () -> List.of(1, 2, 3)
                     .equals(client.admin().describeCluster().nodes().stream()
@@ -220,6 +222,28 @@ class RollingRestartTest {
             load.awaitProgress("after the resize", 100);
             load.finish();
             load.verify(0);
+        }
+    }
+
+    /** A load balancer gives a removed node no new connections, but leaves the present ones alone. */
+    private static void shrinkThrough(LiveCluster.Node leaving) throws Exception {
+        String staying = cluster.node(1).clientAddress();
+        List<String> ready = new CopyOnWriteArrayList<>(List.of(leaving.clientAddress()));
+        try (Balancer ofCommand = new Balancer(List.of(leaving.clientAddress(), staying));
+                Balancer ofClient = new Balancer(ready);
+                QuorateClient forwarded = QuorateClient.connect(
+                        ClientConfig.of(ofClient.address()).withForwarding(true))) {
+            forwarded.admin().createTopic("forwarded", 1, 3);
+            Producer producer = forwarded.producer("forwarded", ProducerConfig.DEFAULT);
+            LogRecord record = LogRecord.of(new byte[1]);
+            producer.send(record).get();
+            ready.set(0, staying);
+
+            assertEnds(ExitCode.OK, "node 4 is removed", quorate("cluster", "resize", "3"));
+
+            assertEnds(ExitCode.OK, "[1, 2, 3]", quorate("cluster", "resize", "3", "--bootstrap", ofCommand.address()));
+            assertEquals(1, producer.send(record).get().offset());
+            forwarded.admin().createTopic("after-shrink", 1, 3);
         }
     }
 }

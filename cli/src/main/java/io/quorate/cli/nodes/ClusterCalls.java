@@ -129,6 +129,8 @@ final class ClusterCalls implements AutoCloseable {
                 // The refusal of a running node says more than the silence of another.
                 refusal = refusal == null || !error.reason().equals("UNAVAILABLE") ? error : refusal;
                 if (!error.reason().equals("NO_LEADER") || attempt % ATTEMPTS_DURING_ELECTION == 0) {
+                    // The address may be a load balancer's, and this connection may lead to a removed node.
+                    channels.disconnect(address);
                     chosen = (chosen + 1) % addresses.size();
                 }
                 if (patience.isOver()) {

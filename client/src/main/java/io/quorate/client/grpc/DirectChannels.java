@@ -48,12 +48,19 @@ public final class DirectChannels implements AutoCloseable {
         Object present = dialer.certificates();
         if (!present.equals(certificates)) {
             certificates = present;
-            superseded.removeIf(ManagedChannel::isTerminated);
-            channels.values().forEach(channel -> superseded.add(channel.shutdown()));
-            channels.clear();
+            List.copyOf(channels.keySet()).forEach(this::disconnect);
         }
         return channels.computeIfAbsent(
                 address, text -> dialer.to(Address.parse(text), Runnable::run).build());
+    }
+
+    /** Lets the next channel to this address open a new connection. Calls under way go on. */
+    public void disconnect(String address) {
+        superseded.removeIf(ManagedChannel::isTerminated);
+        ManagedChannel channel = channels.remove(address);
+        if (channel != null) {
+            superseded.add(channel.shutdown());
+        }
     }
 
     /**
