@@ -602,6 +602,20 @@ class LostMajorityTest {
     }
 
     @Test
+    @DisplayName("gets no plan from two survivors that have each taken records for the same partition")
+    void twoHistoriesOfOneTopic() {
+        start(3);
+        stopAll();
+        for (int node : List.of(1, 2)) {
+            recover(plan(3 - node, 3), node);
+            append("of-" + node);
+            stopAll();
+        }
+
+        assertRefused("nodes 1 and 2 have gone on in different histories", () -> plan(3));
+    }
+
+    @Test
     @DisplayName("refuses a plan on a node that has since met another recovery, and warns in a new plan")
     void supersededAfterInspection() {
         start(3);
