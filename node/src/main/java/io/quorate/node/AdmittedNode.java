@@ -35,6 +35,7 @@ import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.disk.JournalUpkeep;
 import io.quorate.node.replication.disk.ReadTurns;
+import io.quorate.node.replication.disk.UnflushedBudget;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
@@ -238,6 +239,7 @@ final class AdmittedNode {
                 locator,
                 new Budget(settings.maxInflightBytes()),
                 new TailBudget(settings.maxTailBytes()),
+                new UnflushedBudget(loop, settings.maxInflightBytes()),
                 new SnapshotBudget(),
                 new NodeRepairs(scrubs),
                 observer,

@@ -45,8 +45,12 @@ final class PeerOutbox {
         }
         if (sequence <= persistedSequence) {
             send(envelopes);
-        } else {
-            held.add(new Held(sequence, envelopes));
+            return;
+        }
+        // While the disk hangs, a leader probes after each heartbeat. One answer serves all those probes.
+        Held next = new Held(sequence, envelopes);
+        if (!next.equals(held.peekLast())) {
+            held.add(next);
         }
     }
 

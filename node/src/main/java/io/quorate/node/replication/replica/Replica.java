@@ -8,6 +8,7 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.disk.GroupCommit;
+import io.quorate.node.replication.disk.UnflushedBudget;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
@@ -83,6 +84,8 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     private final LeadershipNotifier notifier;
     private final ReplicaHealth health;
     private final TailBudget.Account tail;
+    private final UnflushedBudget.Account unflushed;
+    private final boolean isRegistry;
 
     /** Replaced after a repair, together with the next three fields. */
     private RaftCore core;
@@ -115,7 +118,8 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         this.loop = context.loop();
         this.turns = context.turns();
         this.config = context.raft();
-        this.ticks = new ReplicaTicks(this, turns.ticked(), config, name.groupId() == GroupName.METADATA.groupId());
+        this.isRegistry = name.groupId() == GroupName.METADATA.groupId();
+        this.ticks = new ReplicaTicks(this, turns.ticked(), config, isRegistry);
         this.name = name;
         this.store = recovered.store();
         this.cores = cores;
@@ -146,6 +150,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         this.upkeep = new SegmentUpkeep(context.readExecutor(), turns.flushes(), this, machine, applier, snapshots);
         this.notifier = new LeadershipNotifier(context.locator(), name, listener);
         this.tail = context.tails().open(this);
+        this.unflushed = context.unflushed().open(this::step);
         this.health = new ReplicaHealth(this, log);
         begin(recovered);
         store.damage().ifPresentOrElse(damage -> health.quarantine(damage, Long.MAX_VALUE), this::tellOpened);
@@ -341,7 +346,15 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** @param from the sender's {@link MemberId} */
     public void step(NodeId from, Message message) {
-        runInput(() -> core.step(from, message));
+        runInput(() -> {
+            // The registry is one small group, and must not wait behind records.
+            if (isRegistry || unflushed.admits(from, message)) {
+                core.step(from, message);
+                if (!core.hasOutputs()) {
+                    unflushed.ignored();
+                }
+            }
+        });
     }
 
     /** See {@link ReplicaHealth#stepUnreadable}. */
@@ -420,7 +433,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         health.onStopped();
         tail.clear();
         ticks.stop();
-        persists.discard();
+        discardWrites();
         snapshots.discard();
         reads.abandon();
         feed.releaseArrived();
@@ -453,6 +466,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     private void carryOut() {
         Outputs outputs = core.drain();
+        unflushed.drained(outputs.persist());
         persists.submit(outputs);
         outputs.restore().ifPresent(applier::replaced);
         if (!running) {
@@ -561,6 +575,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     @Override
     public void onPersisted(long sequence) {
         runInput(() -> {
+            unflushed.persisted(sequence);
             persists.onPersisted(sequence);
             listener.onPersisted();
         });
@@ -626,6 +641,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     }
 
     void discardWrites() {
+        unflushed.clear();
         persists.discard();
     }
 

@@ -5,6 +5,7 @@ import io.quorate.node.api.Budget;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.disk.ReadTurns;
+import io.quorate.node.replication.disk.UnflushedBudget;
 import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.GuardedLoop;
@@ -30,6 +31,7 @@ import java.util.function.Consumer;
  * @param locator knows the leader of each group
  * @param budget limits the appends under way
  * @param tails limits the entries in memory
+ * @param unflushed limits the entries of followers that wait for the disk
  * @param snapshots limits the snapshots that are being sent to followers
  * @param repairs repairs damaged logs
  * @param observer gets the events of the replicas
@@ -49,6 +51,7 @@ public record ReplicaContext(
         LeaderLocator locator,
         Budget budget,
         TailBudget tails,
+        UnflushedBudget unflushed,
         SnapshotBudget snapshots,
         RepairDesk.Maker repairs,
         ReplicaObserver observer,
@@ -69,6 +72,7 @@ public record ReplicaContext(
                 locator,
                 budget,
                 tails,
+                unflushed,
                 snapshots,
                 repairs,
                 observer,

@@ -69,6 +69,7 @@ class HostedReplicaTest {
             null,
             null,
             null,
+            null,
             ReplicaObserver.NONE,
             Features.NONE,
             new ReadTurns(1 << 20));

@@ -63,6 +63,7 @@ class LocalReplicasTest {
             null,
             null,
             null,
+            null,
             ReplicaObserver.NONE,
             Features.NONE,
             new ReadTurns(1 << 20));

@@ -21,6 +21,7 @@ import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.DiskLimits;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.disk.ReadTurns;
+import io.quorate.node.replication.disk.UnflushedBudget;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
@@ -115,6 +116,7 @@ class PartitionReadsTest {
                 null,
                 new Budget(1000),
                 new TailBudget(1000),
+                new UnflushedBudget(loop, 1000),
                 new SnapshotBudget(),
                 (shared, replica) -> null,
                 ReplicaObserver.NONE,
