@@ -498,6 +498,7 @@ final class StartedNode implements Transport.Receiver {
 
     private void onStatus(NodeId from, PeerMessage.Status status) {
         boolean levelChanged = peers.onFeatureLevel(from, status.featureLevel());
+        peers.onZone(from, status);
         boolean wasOutdated = isOutdated(from);
         boolean hadClaim = guard.hasOpenClaim(from);
 

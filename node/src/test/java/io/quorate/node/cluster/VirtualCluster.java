@@ -116,10 +116,14 @@ final class VirtualCluster {
 
     /** Creates a node that is configured to join the cluster, without starting it. */
     VirtualNode prepare(int number) {
+        return prepare(number, "");
+    }
+
+    VirtualNode prepare(int number, String zone) {
         NodeId id = new NodeId(number);
         SortedMap<NodeId, String> all = new TreeMap<>(addresses);
         all.put(id, "peer-" + number + ":75");
-        nodes.put(id, new VirtualNode(settings(id, all, true), time, network, 1000 + number));
+        nodes.put(id, new VirtualNode(settings(id, all, true).withZone(zone), time, network, 1000 + number));
         return nodes.get(id);
     }
 

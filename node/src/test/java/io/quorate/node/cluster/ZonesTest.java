@@ -86,6 +86,26 @@ class ZonesTest {
     }
 
     @Test
+    @DisplayName("spreads a topic that is created in the moment after a node's admission")
+    void justAdmitted() {
+        startIn(ZONES);
+        cluster.change(new ClusterChange.AddNode(6, "peer-6:75")).value();
+        cluster.prepare(6, "a").start();
+        VirtualNode leader = cluster.metadataLeader();
+        cluster.await("the admission", () -> leader.api().view().nodes().stream()
+                .anyMatch(node -> node.nodeId() == 6 && node.member()));
+
+        List<PartitionView> created = cluster.create("orders", 12, 3, 0).value().partitions();
+
+        for (PartitionView partition : created) {
+            List<Integer> inZoneA = partition.replicas().stream()
+                    .filter(Set.of(1, 2, 6)::contains)
+                    .toList();
+            assertEquals(1, inZoneA.size(), inZoneA::toString);
+        }
+    }
+
+    @Test
     @DisplayName("moves nothing when the nodes get zones, and repairs old topics at a rebalance")
     void repairs() {
         startIn("", "", "", "", "");

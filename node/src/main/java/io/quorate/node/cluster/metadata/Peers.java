@@ -29,6 +29,10 @@ public final class Peers {
         boolean broken;
         long lastContactNanos;
         Optional<Change.RegisterNode> toldOfItself = Optional.empty();
+        /** The disk id and the zone in its last status, trusted or not; 0 before the first. */
+        long claimedDisk;
+
+        String claimedZone = "";
         String secondAddress = "";
         long secondNanos;
         OptionalInt featureLevel = OptionalInt.empty();
@@ -132,12 +136,23 @@ public final class Peers {
         return peer == null ? Optional.empty() : peer.toldOfItself;
     }
 
+    /** Records the zone in any status. A node gets replicas from its admission on, which is before it is trusted. */
+    public void onZone(NodeId node, PeerMessage.Status status) {
+        Peer peer = peer(node);
+        peer.claimedDisk = status.incarnation();
+        peer.claimedZone = status.zone();
+    }
+
     /** Returns a node's zone: the one in its status, or else the one in the registry. Empty if it has none. */
     public String zoneOf(NodeId node, MetadataStateMachine registry) {
-        return toldOfItself(node)
-                .map(Change.RegisterNode::zone)
-                .or(() -> Optional.ofNullable(registry.nodes().get(node)).map(NodeRecord::zone))
-                .orElse("");
+        Peer peer = peers.get(node);
+        NodeRecord record = registry.nodes().get(node);
+        if (peer != null
+                && peer.claimedDisk != 0
+                && (record == null ? peer.toldOfItself.isEmpty() : record.incarnation() == peer.claimedDisk)) {
+            return peer.claimedZone;
+        }
+        return toldOfItself(node).map(Change.RegisterNode::zone).orElse(record == null ? "" : record.zone());
     }
 
     /** Whether the node was heard recently, even if it is not trusted. To rely on a node, use {@link #takesPart}. */
