@@ -60,11 +60,10 @@ import io.quorate.raft.Membership;
 import io.quorate.raft.Prng;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -209,13 +208,11 @@ final class AdmittedNode {
                 contacts::myself,
                 space::isFull,
                 disk::isSlow,
-                time::reading);
-        renewal = new StampRenewal(loop.clock(), timers, () -> stamps.renew(gossip::tellAll));
+                time::reading,
+                feature -> registry().features().isOn(feature));
+        renewal = new StampRenewal(loop.clock(), timers, () -> stamps.renew(gossip::tellState));
         liveness = new PeerLiveness(
-                contacts.others(),
-                settings.raft().electionTimeoutTicks(),
-                () -> gossip.tellAlive(registry().features()),
-                ticked::silent);
+                contacts.others(), settings.raft().electionTimeoutTicks(), gossip::tellAlive, ticked::silent);
         ClusterLeaderLocator locator = new ClusterLeaderLocator(
                 self,
                 peers,
@@ -286,7 +283,7 @@ final class AdmittedNode {
                 () -> gossip.changes() + metadata.replica().appliedIndex(),
                 node -> registry().maintenance().isDrained(node.value()));
         ticks = new NodeTicks(
-                loop, settings.tickMillis(), time, disk, ticked, balancer, liveness, peers::isUp, gossip::tellAll);
+                loop, settings.tickMillis(), time, disk, ticked, balancer, liveness, peers::isUp, gossip::tellState);
         scrubber =
                 new Scrubber(loop, background, disk, turns.flushes(), observer, scrubs, all::running, settings.scrub());
         ClusterDescription description = new ClusterDescription(
@@ -500,6 +497,7 @@ final class AdmittedNode {
 
     void gossipAndReconcile() {
         gossip.repeat();
+        ticked.checkLeaders(leaders::denies);
         metadata.keepUp();
     }
 
@@ -508,7 +506,7 @@ final class AdmittedNode {
     }
 
     private void onSpaceLevel(SpaceLevel level) {
-        gossip.tellAll();
+        gossip.tellState();
         replicas.setRecycling(level == SpaceLevel.PLENTY);
     }
 
@@ -560,15 +558,13 @@ final class AdmittedNode {
      * @param levelChanged whether the peer reports a different feature level than last time
      */
     void onStatus(NodeId from, PeerMessage.Status status, boolean levelChanged) {
-        SortedMap<Long, Long> leads = new TreeMap<>();
-        for (PeerMessage.Leadership leadership : status.leads()) {
-            leads.put(leadership.groupId(), leadership.generation());
-            leaders.observe(leadership.groupId(), leadership.generation(), Optional.of(from));
-            noteSettled(leadership.groupId(), leadership.placement());
+        List<Long> ended = new ArrayList<>();
+        if (!leaders.onStatus(from, status, ended::add)) {
+            gossip.askForList(from);
         }
-        if (status.complete()) {
-            leaders.leadsNothingBut(from, leads);
-            ticked.leadsNothingBut(from, leads);
+        ended.forEach(groupId -> ticked.checkLeader(groupId, leaders::denies));
+        if (status.sync().wantsList()) {
+            gossip.tellAll(from);
         }
         disk.onPeer(from, status.diskFull(), status.diskStalled());
         boolean peerChanged = peers.onStatus(from, status);
@@ -585,6 +581,7 @@ final class AdmittedNode {
                 gossip.settled(groupId, placement);
                 noteSettled(groupId, placement);
             });
+            registry().movingGroups().forEach(groupId -> noteSettled(groupId, leaders.settledPlacement(groupId)));
             metadata.keepUp();
         } else {
             for (InternalTopic internal : InternalTopic.ALL) {

@@ -92,6 +92,9 @@ public enum Feature {
     /** The number of a topic's replicas can change. */
     REPLICA_COUNT(2),
 
+    /** A node sends the changes and the digest of its list of leaderships, and the whole list only on request. */
+    LEADERSHIP_DIGESTS(2),
+
     /** A node relays a call to the node that its client names, and leaves the checks of rights to that node. */
     RELAYED_CALLS(2),
 

@@ -7,9 +7,13 @@ import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import io.quorate.raft.message.Message;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
 
 /** A message from one node to another. */
 public sealed interface PeerMessage {
@@ -48,6 +52,7 @@ public sealed interface PeerMessage {
      * @param lineage the stamps and origin of the sender's data directory
      * @param kafkaAddress where Kafka's clients reach the sender, host:port; empty if it has no such port
      * @param zone the sender's zone; empty if it has none
+     * @param sync keeps the lists of leaderships equal while they are not sent
      */
     record Status(
             String clientAddress,
@@ -62,10 +67,43 @@ public sealed interface PeerMessage {
             Optional<ClockReading> clock,
             Lineage lineage,
             String kafkaAddress,
-            String zone)
+            String zone,
+            ListSync sync)
             implements PeerMessage {
         public Status {
             leads = List.copyOf(leads);
+        }
+
+        /** Creates the status of a node that sends no digests. */
+        public Status(
+                String clientAddress,
+                long incarnation,
+                List<Leadership> leads,
+                boolean complete,
+                boolean diskFull,
+                boolean diskStalled,
+                OptionalInt admission,
+                String peerAddress,
+                int featureLevel,
+                Optional<ClockReading> clock,
+                Lineage lineage,
+                String kafkaAddress,
+                String zone) {
+            this(
+                    clientAddress,
+                    incarnation,
+                    leads,
+                    complete,
+                    diskFull,
+                    diskStalled,
+                    admission,
+                    peerAddress,
+                    featureLevel,
+                    clock,
+                    lineage,
+                    kafkaAddress,
+                    zone,
+                    ListSync.NONE);
         }
 
         /** Creates the status of a release without stamps. */
@@ -125,13 +163,22 @@ public sealed interface PeerMessage {
             this(clientAddress, incarnation, leads, complete, diskFull, false, OptionalInt.of(0), "");
         }
 
-        /** Returns a copy with other leaderships. */
-        public Status leading(List<Leadership> those, boolean all) {
+        /** Returns one status that has the effect of an earlier one and then this one. */
+        public Status after(Status earlier) {
+            List<Leadership> allLeads = new ArrayList<>();
+            List<Long> allResigned = new ArrayList<>(sync.resigned());
+            if (!complete) {
+                Set<Long> resigned = new TreeSet<>(sync.resigned());
+                allLeads.addAll(earlier.leads);
+                allLeads.removeIf(leadership -> resigned.contains(leadership.groupId()));
+                allResigned.addAll(earlier.sync.resigned());
+            }
+            allLeads.addAll(leads);
             return new Status(
                     clientAddress,
                     incarnation,
-                    those,
-                    all,
+                    allLeads,
+                    complete || earlier.complete,
                     diskFull,
                     diskStalled,
                     admission,
@@ -140,7 +187,24 @@ public sealed interface PeerMessage {
                     clock,
                     lineage,
                     kafkaAddress,
-                    zone);
+                    zone,
+                    new ListSync(allResigned, sync.digest(), sync.wantsList() || earlier.sync.wantsList()));
+        }
+    }
+
+    /**
+     * The part of a status that replaces the repetition of whole lists of leaderships.
+     *
+     * @param resigned the groups that the sender leads no more; they are removed before the status adds others
+     * @param digest the sum of {@link Leadership#digest} over the sender's whole list; empty if not reported
+     * @param wantsList whether the sender asks for the receiver's whole list
+     */
+    record ListSync(List<Long> resigned, OptionalLong digest, boolean wantsList) {
+        public static final ListSync NONE = new ListSync(List.of(), OptionalLong.empty(), false);
+        public static final ListSync REQUEST = new ListSync(List.of(), OptionalLong.empty(), true);
+
+        public ListSync {
+            resigned = List.copyOf(resigned);
         }
     }
 
@@ -361,6 +425,19 @@ public sealed interface PeerMessage {
     record Leadership(long groupId, long generation, int placement) {
         public Leadership(long groupId, long generation) {
             this(groupId, generation, 0);
+        }
+
+        /** This leadership's share of a list's digest. Nodes compare digests, so the function must never change. */
+        public long digest() {
+            return mix(mix(mix(groupId) + generation) + placement);
+        }
+
+        /** One step of SplitMix64. */
+        private static long mix(long value) {
+            long bits = value + 0x9E3779B97F4A7C15L;
+            bits = (bits ^ (bits >>> 30)) * 0xBF58476D1CE4E5B9L;
+            bits = (bits ^ (bits >>> 27)) * 0x94D049BB133111EBL;
+            return bits ^ (bits >>> 31);
         }
     }
 }

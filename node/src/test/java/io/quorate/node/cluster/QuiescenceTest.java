@@ -76,6 +76,71 @@ class QuiescenceTest {
         assertTrue(messages.size() >= 10 * pairs * signsPerSecond * 9 / 10, () -> messages.size() + " in 10 s");
     }
 
+    private long listsSent() {
+        return messages.stream()
+                .filter(message -> message instanceof PeerMessage.Status status && status.complete())
+                .count();
+    }
+
+    @Test
+    @DisplayName("cause no lists of leaderships, not even when a node dies")
+    void noLists() {
+        cluster.run(10_000);
+        leader.crash();
+        cluster.run(10_000);
+
+        assertEquals(0, listsSent());
+    }
+
+    @Test
+    @DisplayName("cause one list for each peer that has missed a new leadership")
+    void oneListAfterLoss() {
+        cluster.network()
+                .drop((from, message) -> message instanceof PeerMessage.Status status
+                        && !status.leads().isEmpty());
+        millisWithoutLeader(leader::crash);
+        cluster.run(2L * ELECTION_MILLIS);
+        long winners = cluster.running().stream()
+                .filter(node -> node.api().view().localGroups().stream()
+                        .anyMatch(group -> group.role() == ClusterView.ReplicaRole.LEADER))
+                .count();
+        cluster.network().drop((from, message) -> false);
+        messages.clear();
+
+        cluster.run(10_000);
+
+        assertTrue(listsSent() >= 1 && listsSent() <= winners, () -> listsSent() + " lists");
+    }
+
+    @Test
+    @DisplayName("wake their followers again and again while the list of the leader's node lacks them")
+    void deniedLeadership() {
+        cluster.network()
+                .speak((from, to, message) -> message instanceof PeerMessage.Status status
+                        ? new PeerMessage.Status(
+                                status.clientAddress(),
+                                status.incarnation(),
+                                List.of(),
+                                true,
+                                false,
+                                false,
+                                status.admission(),
+                                status.peerAddress(),
+                                status.featureLevel(),
+                                status.clock(),
+                                status.lineage(),
+                                "",
+                                "")
+                        : message);
+        cluster.run(5_000);
+        messages.clear();
+
+        // The lists do not change any more, and the leaders have made their followers idle again.
+        cluster.run(2_000);
+
+        assertFalse(messagesOfGroups().isEmpty());
+    }
+
     @Test
     @DisplayName("make no peer look silent, behind or down")
     void nobodyIsSuspected() {

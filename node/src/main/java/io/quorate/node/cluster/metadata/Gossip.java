@@ -6,22 +6,28 @@ import io.quorate.node.feature.Features;
 import io.quorate.node.seam.ClockReading;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.seam.PeerMessage.Leadership;
+import io.quorate.node.seam.PeerMessage.ListSync;
 import io.quorate.node.seam.Transport;
 import io.quorate.raft.log.NodeId;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.OptionalLong;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Tells the peers which groups this node leads. It sends new leaderships at once, at most once per turn. It sends the
- * complete list on connection, and repeats it because a status may be lost. A long list that has not changed is
- * repeated less often, since each receiver compares it with all its groups. Event loop only.
+ * Tells the peers which groups this node leads. New leaderships go out at once, at most once per turn. The regular
+ * status has the resignations and a digest of the list. A peer gets the whole list on connection, and when it asks for
+ * it because its copy has another digest.
+ *
+ * <p>Below {@link Feature#LEADERSHIP_DIGESTS} the regular status repeats the list instead. A long list that has not
+ * changed is repeated less often. Event loop only.
  */
 public final class Gossip {
     public static final long STATUS_EVERY_MILLIS = 1_000;
@@ -79,12 +85,13 @@ public final class Gossip {
     private final BooleanSupplier diskFull;
     private final BooleanSupplier diskStalled;
     private final Supplier<ClockReading> clock;
-    /** The generation of each group that this node leads, by group id. */
-    private final SortedMap<Long, Long> leads = new TreeMap<>();
+    private final Features features;
+    private final LeadershipList leads = new LeadershipList();
 
-    private final SortedMap<Long, Long> news = new TreeMap<>();
-    /** The completed placement version of each group that this node leads, by group id. */
-    private final SortedMap<Long, Integer> settled = new TreeMap<>();
+    /** The groups whose entry in the list is new or has changed, and is not sent yet. */
+    private final SortedSet<Long> news = new TreeSet<>();
+    /** The groups that have left the list since the last regular status. */
+    private final SortedSet<Long> resigned = new TreeSet<>();
 
     private long changes;
     /** The regular statuses since the list changed or a peer connected. */
@@ -104,7 +111,8 @@ public final class Gossip {
             Supplier<Self> self,
             BooleanSupplier diskFull,
             BooleanSupplier diskStalled,
-            Supplier<ClockReading> clock) {
+            Supplier<ClockReading> clock,
+            Features features) {
         this.loop = loop;
         this.transport = transport;
         this.peers = peers;
@@ -112,39 +120,40 @@ public final class Gossip {
         this.diskFull = diskFull;
         this.diskStalled = diskStalled;
         this.clock = clock;
+        this.features = features;
     }
 
     /** Announces that this node leads the group. */
     public void leads(long groupId, long generation) {
-        Long before = leads.put(groupId, generation);
-        if (before == null || before != generation) {
-            noteChange();
-            if (news.isEmpty()) {
-                loop.execute(this::tellNews);
-            }
-            news.put(groupId, generation);
-        }
+        Leadership before = leads.get(groupId);
+        announce(new Leadership(groupId, generation, before == null ? 0 : before.placement()));
     }
 
-    /** Stops announcing the group. Peers notice with the next complete status, or when the next leader announces it. */
+    /** Stops announcing the group. Peers notice with the next regular status, or when the next leader announces it. */
     public void leadsNoMore(long groupId) {
-        if (leads.remove(groupId) != null) {
+        if (leads.remove(groupId)) {
             noteChange();
+            news.remove(groupId);
+            resigned.add(groupId);
         }
-        news.remove(groupId);
-        settled.remove(groupId);
     }
 
     /** Announces that a group led by this node has committed the membership of this placement. */
     public void settled(long groupId, int placement) {
-        Integer before = settled.put(groupId, placement);
-        Long generation = leads.get(groupId);
-        if (generation != null && (before == null || before != placement)) {
+        Leadership before = leads.get(groupId);
+        if (before != null) {
+            announce(new Leadership(groupId, before.generation(), placement));
+        }
+    }
+
+    private void announce(Leadership leadership) {
+        if (leads.put(leadership)) {
             noteChange();
             if (news.isEmpty()) {
                 loop.execute(this::tellNews);
             }
-            news.put(groupId, generation);
+            news.add(leadership.groupId());
+            resigned.remove(leadership.groupId());
         }
     }
 
@@ -161,24 +170,29 @@ public final class Gossip {
     /** Sends the regular status. Call it every {@link #STATUS_EVERY_MILLIS} ms. */
     public void repeat() {
         repeats++;
-        if (leads.size() <= SHORT_LIST || repeats <= REPEATS_AFTER_CHANGE || repeats % UNCHANGED_EVERY == 0) {
-            tellAll();
+        if (features.isOn(Feature.LEADERSHIP_DIGESTS)) {
+            ListSync sync = new ListSync(List.copyOf(resigned), OptionalLong.of(leads.digest()), false);
+            tellPeers(status(takeNews(), false, sync));
+        } else if (leads.size() <= SHORT_LIST || repeats <= REPEATS_AFTER_CHANGE || repeats % UNCHANGED_EVERY == 0) {
+            tellPeers(status(leads.all(), true, ListSync.NONE));
         } else {
-            tellNothingNew();
+            tellState();
         }
+        resigned.clear();
     }
 
     /** Sends all peers a keep-alive. Only a cluster that may have older releases needs a whole status for that. */
-    public void tellAlive(Features features) {
+    public void tellAlive() {
         if (features.isOn(Feature.SIGNS_OF_LIFE)) {
             tellPeers(new PeerMessage.SignOfLife());
         } else {
-            tellNothingNew();
+            tellState();
         }
     }
 
-    private void tellNothingNew() {
-        tellPeers(status(new TreeMap<>(), false));
+    /** Sends all peers the facts about this node, such as its stamp and the state of its disk, without leaderships. */
+    public void tellState() {
+        tellPeers(status(List.of(), false, ListSync.NONE));
     }
 
     private void tellPeers(PeerMessage message) {
@@ -187,28 +201,32 @@ public final class Gossip {
         }
     }
 
+    /** Sends one peer the whole list. It has no digest, so it never causes a request. */
     public void tellAll(NodeId peer) {
         repeats = 0;
-        transport.send(peer, status(leads, true));
+        transport.send(peer, status(leads.all(), true, ListSync.NONE));
     }
 
-    public void tellAll() {
-        tellPeers(status(leads, true));
+    /** Asks a peer for its whole list. */
+    public void askForList(NodeId peer) {
+        transport.send(peer, status(List.of(), false, ListSync.REQUEST));
     }
 
     private void tellNews() {
-        if (news.isEmpty()) {
-            return;
+        if (!news.isEmpty()) {
+            tellPeers(status(takeNews(), false, ListSync.NONE));
         }
-        PeerMessage.Status partial = status(news, false);
-        news.clear();
-        tellPeers(partial);
     }
 
-    private PeerMessage.Status status(SortedMap<Long, Long> generationsByGroup, boolean complete) {
-        List<PeerMessage.Leadership> list = new ArrayList<>(generationsByGroup.size());
-        generationsByGroup.forEach((group, generation) ->
-                list.add(new PeerMessage.Leadership(group, generation, settled.getOrDefault(group, 0))));
+    private List<Leadership> takeNews() {
+        List<Leadership> taken = news.stream()
+                .map(groupId -> Objects.requireNonNull(leads.get(groupId)))
+                .toList();
+        news.clear();
+        return taken;
+    }
+
+    private PeerMessage.Status status(List<Leadership> list, boolean complete, ListSync sync) {
         Self myself = self.get();
         return new PeerMessage.Status(
                 myself.clientAddress(),
@@ -223,6 +241,7 @@ public final class Gossip {
                 Optional.of(clock.get()),
                 myself.lineage(),
                 myself.kafkaAddress(),
-                myself.zone());
+                myself.zone(),
+                sync);
     }
 }

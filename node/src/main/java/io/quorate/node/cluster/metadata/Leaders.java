@@ -1,16 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.TermLimits;
 import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The last known leader of each group, as reported by local replicas and by peers. The highest generation wins, since a
- * generation has at most one leader. Event loop only.
+ * generation has at most one leader.
+ *
+ * <p>The list of each peer is also kept exactly as that peer has told it, even where a later generation is known. So a
+ * disagreement about a leader never looks like a lost status, and a status costs only as much as it changes. Event loop
+ * only.
  */
 public final class Leaders {
     /**
@@ -21,7 +33,16 @@ public final class Leaders {
         private static final Leadership UNKNOWN = new Leadership(Optional.empty(), 0);
     }
 
+    private static final class Peer {
+        LeadershipList list = new LeadershipList();
+        /** Whether the latest whole list or digest has shown that no status was lost. */
+        boolean isCurrent;
+        /** The groups for which the list and the last known leader may differ. They wait until the list is current. */
+        final Set<Long> doubts = new TreeSet<>();
+    }
+
     private final Map<Long, Leadership> byGroup = new LinkedHashMap<>();
+    private final Map<NodeId, Peer> byNode = new TreeMap<>();
 
     private long changes;
 
@@ -30,9 +51,23 @@ public final class Leaders {
         return changes;
     }
 
-    private Leadership changed(Optional<NodeId> leader, long generation) {
+    private Peer peer(NodeId node) {
+        return byNode.computeIfAbsent(node, first -> new Peer());
+    }
+
+    private void put(long groupId, Optional<NodeId> leader, long generation) {
         changes++;
-        return new Leadership(leader, generation);
+        dropDoubt(groupId, byGroup.put(groupId, new Leadership(leader, generation)));
+        leader.map(this::peer)
+                .filter(peer -> peer.list.get(groupId) == null)
+                .ifPresent(peer -> peer.doubts.add(groupId));
+    }
+
+    /** This node sends itself no list, so its doubts would stay for ever. */
+    private void dropDoubt(long groupId, @Nullable Leadership former) {
+        if (former != null) {
+            former.leader().ifPresent(node -> peer(node).doubts.remove(groupId));
+        }
     }
 
     public Leadership of(long groupId) {
@@ -52,23 +87,84 @@ public final class Leaders {
         }
         if (generation > known.generation()
                 || generation == known.generation() && leader.isPresent() && !leader.equals(known.leader())) {
-            byGroup.put(groupId, changed(leader, generation));
+            put(groupId, leader, generation);
         }
     }
 
-    /** Forgets the leaderships of {@code node} that are missing from its complete list. */
-    public void leadsNothingBut(NodeId node, SortedMap<Long, Long> generationsByGroup) {
-        byGroup.replaceAll((groupId, known) ->
-                known.leader().filter(node::equals).isPresent() && !generationsByGroup.containsKey(groupId)
-                        ? changed(Optional.empty(), known.generation())
-                        : known);
+    /**
+     * Records the leaderships in a peer's status.
+     *
+     * @param onEnded called with each group that has left the peer's list, or has another generation in it
+     * @return false if the status has a digest that shows that an earlier status was lost
+     */
+    public boolean onStatus(NodeId node, PeerMessage.Status status, LongConsumer onEnded) {
+        Peer peer = peer(node);
+        List<PeerMessage.Leadership> touched = new ArrayList<>();
+        if (status.complete()) {
+            touched.addAll(peer.list.all());
+            peer.list = new LeadershipList();
+        }
+        for (long groupId : status.sync().resigned()) {
+            Optional.ofNullable(peer.list.get(groupId)).ifPresent(touched::add);
+            peer.list.remove(groupId);
+        }
+        for (PeerMessage.Leadership told : status.leads()) {
+            Optional.ofNullable(peer.list.get(told.groupId())).ifPresent(touched::add);
+            peer.list.put(told);
+            observe(told.groupId(), told.generation(), Optional.of(node));
+        }
+        for (PeerMessage.Leadership before : touched) {
+            PeerMessage.Leadership now = peer.list.get(before.groupId());
+            if (now == null || now.generation() != before.generation()) {
+                followList(node, before.groupId());
+                onEnded.accept(before.groupId());
+            }
+        }
+        OptionalLong digest = status.sync().digest();
+        if (!status.complete() && digest.isEmpty()) {
+            return true;
+        }
+        peer.isCurrent = status.complete() || digest.getAsLong() == peer.list.digest();
+        if (peer.isCurrent) {
+            List.copyOf(peer.doubts).forEach(groupId -> followList(node, groupId));
+            peer.doubts.clear();
+        }
+        return peer.isCurrent;
+    }
+
+    private void followList(NodeId node, long groupId) {
+        PeerMessage.Leadership told = peer(node).list.get(groupId);
+        if (told == null) {
+            resigned(groupId, node);
+        } else {
+            observe(groupId, told.generation(), Optional.of(node));
+        }
+    }
+
+    /** Whether the node's list is current, and does not have the group in this generation. */
+    public boolean denies(NodeId node, long groupId, long generation) {
+        Peer peer = byNode.get(node);
+        if (peer == null || !peer.isCurrent) {
+            return false;
+        }
+        PeerMessage.Leadership told = peer.list.get(groupId);
+        return told == null || told.generation() != generation;
+    }
+
+    /** Returns the placement whose members the group has committed, by the list of its leader; 0 if none is known. */
+    public int settledPlacement(long groupId) {
+        return of(groupId)
+                .leader()
+                .map(node -> peer(node).list.get(groupId))
+                .map(PeerMessage.Leadership::placement)
+                .orElse(0);
     }
 
     /** Records that {@code node} has stopped leading the group. */
     public void resigned(long groupId, NodeId node) {
         Leadership known = of(groupId);
         if (known.leader().filter(node::equals).isPresent()) {
-            byGroup.put(groupId, changed(Optional.empty(), known.generation()));
+            put(groupId, Optional.empty(), known.generation());
         }
     }
 
@@ -76,12 +172,16 @@ public final class Leaders {
     public void withdrawn(long groupId, NodeId node) {
         if (of(groupId).leader().filter(leader -> !leader.equals(node)).isEmpty()) {
             forget(groupId);
+            // That generation may have hidden a leader of a lower one, which does not announce itself again.
+            byNode.values().stream()
+                    .filter(peer -> peer.list.get(groupId) != null)
+                    .forEach(peer -> peer.doubts.add(groupId));
         }
     }
 
     /** Forgets a deleted group. */
     public void forget(long groupId) {
         changes++;
-        byGroup.remove(groupId);
+        dropDoubt(groupId, byGroup.remove(groupId));
     }
 }

@@ -199,11 +199,14 @@ public final class PeerCodec {
                 .setPeerAddress(status.peerAddress())
                 .setKafkaAddress(status.kafkaAddress())
                 .setZone(status.zone())
+                .addAllResigned(status.sync().resigned())
+                .setWantsLeads(status.sync().wantsList())
                 .setFeatureLevel(status.featureLevel());
         if (!status.lineage().equals(PeerMessage.Lineage.NONE)) {
             frame.setLineage(LineageCodec.encode(status.lineage()));
         }
         status.admission().ifPresent(frame::setAdmission);
+        status.sync().digest().ifPresent(frame::setLeadsDigest);
         status.clock().ifPresent(clock -> frame.getClockBuilder()
                 .setWallMs(clock.wallMillis())
                 .setSteadySinceMs(clock.steadySinceMillis()));
@@ -255,7 +258,11 @@ public final class PeerCodec {
                 frame.hasClock() ? decode(frame.getClock()) : Optional.empty(),
                 frame.hasLineage() ? LineageCodec.decode(frame.getLineage()) : PeerMessage.Lineage.NONE,
                 frame.getKafkaAddress(),
-                zone(frame.getZone()));
+                zone(frame.getZone()),
+                new PeerMessage.ListSync(
+                        frame.getResignedList(),
+                        frame.hasLeadsDigest() ? OptionalLong.of(frame.getLeadsDigest()) : OptionalLong.empty(),
+                        frame.getWantsLeads()));
     }
 
     private static String zone(String name) throws MalformedMessageException {

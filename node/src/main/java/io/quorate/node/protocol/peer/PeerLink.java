@@ -269,7 +269,7 @@ final class PeerLink {
 
     void enqueue(PeerMessage message) {
         if (message instanceof PeerMessage.Status status) {
-            queuedStatus = queuedStatus == null || status.complete() ? status : merge(queuedStatus, status);
+            queuedStatus = queuedStatus == null ? status : status.after(queuedStatus);
         } else if (message instanceof PeerMessage.Repair repair) {
             (RepairCodec.isBulk(repair) ? queuedRepairBulk : queuedRepairControl).add(repair);
         } else if (message instanceof PeerMessage.Standing standing) {
@@ -344,13 +344,6 @@ final class PeerLink {
             connected = now;
             listener.onConnectionChange(this);
         }
-    }
-
-    /** Combines two statuses. The newer one is incomplete: it only adds leaderships to the older one. */
-    private static PeerMessage.Status merge(PeerMessage.Status older, PeerMessage.Status newer) {
-        List<PeerMessage.Leadership> leads = new ArrayList<>(older.leads());
-        leads.addAll(newer.leads());
-        return newer.leading(leads, older.complete());
     }
 
     /** Fills frames for one lane, and sends each frame when it is full. */

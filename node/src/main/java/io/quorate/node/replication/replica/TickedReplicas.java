@@ -10,7 +10,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -31,6 +30,8 @@ public final class TickedReplicas {
     /** This many idle replicas are checked for absent followers in each tick, in turns. */
     private static final int CHECKS_PER_TICK = 16;
 
+    private static final int LEADERS_PER_ROUND = 1_000;
+
     /** The replicas that wait for their turn to campaign. */
     private final Set<ReplicaTicks> queued = new LinkedHashSet<>();
 
@@ -39,6 +40,9 @@ public final class TickedReplicas {
 
     /** The group that was last checked for absent followers. */
     private long checkedGroup = -1;
+
+    /** The group whose leader {@link #checkLeaders} has checked last. */
+    private long leaderCheckedGroup = -1;
 
     /** How many passes over the idle replicas are left. None is needed while no follower is absent. */
     private int passesLeft;
@@ -190,20 +194,38 @@ public final class TickedReplicas {
         List.copyOf(queued).forEach(member -> member.replica().silent(node, ticks));
     }
 
+    /** Wakes the group's replica if it is idle and its leader's node denies the leadership. It then looks for a leader. */
+    public void checkLeader(long groupId, Denials denials) {
+        ReplicaTicks member = idle.get(groupId);
+        if (member != null) {
+            checkLeader(member, denials);
+        }
+    }
+
+    private static void checkLeader(ReplicaTicks member, Denials denials) {
+        RaftCore core = member.replica().core();
+        if (core.leader().isPresent()
+                && denials.denies(MemberId.node(core.leader().get()), member.groupId(), core.term())) {
+            member.replica().wake();
+        }
+    }
+
     /**
-     * Takes a node's complete list of the groups that it leads. Wakes the idle replicas that follow this node in any
-     * other group or generation, so that they look for a leader.
+     * Does the same for the next {@value #LEADERS_PER_ROUND} idle replicas, in turns. A late heartbeat can make a
+     * replica idle after its leader has resigned.
      */
-    public void leadsNothingBut(NodeId node, SortedMap<Long, Long> generationsByGroup) {
-        List<ReplicaTicks> outdated = new ArrayList<>();
-        idle.forEach((groupId, member) -> {
-            RaftCore core = member.replica().core();
-            boolean follows = core.leader().isPresent()
-                    && MemberId.node(core.leader().get()).equals(node);
-            if (follows && generationsByGroup.getOrDefault(groupId, 0L) != core.term()) {
-                outdated.add(member);
-            }
-        });
-        outdated.forEach(member -> member.replica().wake());
+    public void checkLeaders(Denials denials) {
+        for (int left = Math.min(LEADERS_PER_ROUND, idle.size()); left > 0 && !idle.isEmpty(); left--) {
+            Map.Entry<Long, ReplicaTicks> higher = idle.higherEntry(leaderCheckedGroup);
+            Map.Entry<Long, ReplicaTicks> next = higher != null ? higher : idle.firstEntry();
+            leaderCheckedGroup = next.getKey();
+            checkLeader(next.getValue(), denials);
+        }
+    }
+
+    /** The word of the other nodes about their own leaderships. */
+    public interface Denials {
+        /** Whether the node is known not to lead the group in this generation. */
+        boolean denies(NodeId node, long groupId, long generation);
     }
 }

@@ -2,14 +2,19 @@
 package io.quorate.node.cluster.metadata;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.seam.ClockReading;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.seam.PeerMessage.Leadership;
 import io.quorate.node.seam.Transport;
 import io.quorate.node.testing.QueuedLoop;
+import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -18,17 +23,23 @@ import org.junit.jupiter.api.Test;
 
 @DisplayName("A node's list of its leaderships")
 class GossipTest {
+    private static final NodeId SELF = new NodeId(1);
     private static final NodeId PEER = new NodeId(2);
 
     private final List<PeerMessage.Status> sent = new ArrayList<>();
+    private final Leaders heard = new Leaders();
+    private final List<Long> ended = new ArrayList<>();
+    private final QueuedLoop loop = new QueuedLoop();
+    private int level = 1;
     private final Gossip gossip = new Gossip(
-            new QueuedLoop(),
+            loop,
             new Recording(),
             () -> List.of(PEER),
             () -> new Gossip.Self("a:1", "a:2", "", "", 1, OptionalInt.of(0), PeerMessage.Lineage.NONE),
             () -> false,
             () -> false,
-            () -> new ClockReading(1, 1));
+            () -> new ClockReading(1, 1),
+            feature -> feature.level() <= level);
 
     private void lead(int groups) {
         LongStream.rangeClosed(1, groups).forEach(group -> gossip.leads(group, 1));
@@ -44,7 +55,7 @@ class GossipTest {
     }
 
     @Test
-    @DisplayName("is in every status if it is short")
+    @DisplayName("is in every status at level 1 if it is short")
     void shortList() {
         lead(100);
 
@@ -52,7 +63,7 @@ class GossipTest {
     }
 
     @Test
-    @DisplayName("is repeated rarely if it is long, except after a change or a new connection")
+    @DisplayName("is repeated rarely at level 1 if it is long, except after a change or a new connection")
     void longList() {
         lead(500);
         assertEquals("LLL......L..", next(12));
@@ -62,6 +73,122 @@ class GossipTest {
 
         gossip.tellAll(PEER);
         assertEquals("LLL..", next(5));
+    }
+
+    /** The peer knows that this node leads groups 1 to 500, at the level with digests. */
+    private void agree() {
+        level = 2;
+        lead(500);
+        loop.runNext();
+        gossip.repeat();
+        assertTrue(deliver());
+    }
+
+    /** Returns false if the peer would ask for the list. */
+    private boolean deliver() {
+        boolean agrees = true;
+        for (PeerMessage.Status status : sent) {
+            agrees &= heard.onStatus(SELF, status, ended::add);
+        }
+        sent.clear();
+        return agrees;
+    }
+
+    private boolean round() {
+        gossip.repeat();
+        return deliver();
+    }
+
+    @Test
+    @DisplayName("is not repeated at level 2: a regular status has only the changes")
+    void onlyChanges() {
+        agree();
+        gossip.leadsNoMore(7);
+        gossip.leads(8, 2);
+        gossip.settled(9, 4);
+        gossip.repeat();
+
+        assertEquals(
+                List.of(new Leadership(8, 2), new Leadership(9, 1, 4)),
+                sent.get(0).leads());
+        assertTrue(deliver());
+        assertEquals(List.of(7L, 8L), ended);
+        assertEquals(Optional.empty(), heard.of(7).leader());
+        assertEquals(4, heard.settledPlacement(9));
+        assertEquals("....................", next(20));
+    }
+
+    @Test
+    @DisplayName("is asked for once after a status was lost")
+    void lostStatus() {
+        agree();
+        gossip.leadsNoMore(7);
+        gossip.repeat();
+        sent.clear();
+
+        assertFalse(round());
+        gossip.tellAll(PEER);
+        assertTrue(deliver());
+
+        assertEquals(List.of(7L), ended);
+        assertTrue(heard.denies(SELF, 7, 1));
+        assertTrue(round());
+    }
+
+    @Test
+    @DisplayName("is not asked for by a peer that knows a later leader of a group, or has deleted the group")
+    void disagreement() {
+        agree();
+        heard.observe(7, 2, Optional.of(PEER));
+        heard.forget(8);
+
+        assertTrue(round());
+        assertEquals(Optional.of(PEER), heard.of(7).leader());
+    }
+
+    @Test
+    @DisplayName("corrects a peer whose replica has heard of a leadership after its end")
+    void lateObservation() {
+        agree();
+        heard.observe(501, 1, Optional.of(SELF));
+
+        assertTrue(round());
+        assertEquals(Optional.empty(), heard.of(501).leader());
+    }
+
+    @Test
+    @DisplayName("counts again when the peer has withdrawn the later generation that hid it")
+    void withdrawnGeneration() {
+        agree();
+        heard.observe(7, 9, Optional.empty());
+        heard.withdrawn(7, PEER);
+
+        assertTrue(round());
+        assertEquals(new Leaders.Leadership(Optional.of(SELF), 1), heard.of(7));
+    }
+
+    @Test
+    @DisplayName("arrives unchanged if a connection merges any statuses that follow each other")
+    void merged() {
+        agree();
+        Prng prng = new Prng(1);
+        for (int generation = 2; generation < 2_000; generation++) {
+            switch (prng.nextInt(6)) {
+                case 0, 1 -> gossip.leads(prng.nextInt(4), generation);
+                case 2 -> gossip.leadsNoMore(prng.nextInt(4));
+                case 3 -> gossip.repeat();
+                case 4 -> gossip.tellAll(PEER);
+                default -> {
+                    gossip.repeat();
+                    PeerMessage.Status one = sent.stream()
+                            .reduce((earlier, later) -> later.after(earlier))
+                            .orElseThrow();
+                    sent.clear();
+                    assertTrue(one.sync().digest().isPresent());
+                    assertTrue(heard.onStatus(SELF, one, ended::add));
+                }
+            }
+        }
     }
 
     private final class Recording implements Transport {

@@ -3,10 +3,11 @@ package io.quorate.node.cluster.metadata;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.seam.PeerMessage.Leadership;
 import io.quorate.raft.log.NodeId;
-import java.util.Map;
+import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -17,6 +18,10 @@ class LeadersTest {
     private static final long GROUP = 7;
 
     private final Leaders leaders = new Leaders();
+
+    private void list(NodeId node, Leadership... leads) {
+        leaders.onStatus(node, new PeerMessage.Status("a:1", 1, List.of(leads), true, false), ended -> {});
+    }
 
     private void holds(String expected) {
         Leaders.Leadership known = leaders.of(GROUP);
@@ -65,11 +70,11 @@ class LeadersTest {
     @DisplayName("a complete status ends the leaderships that it does not list")
     void completeStatus() {
         leaders.observe(GROUP, 5, Optional.of(N1));
-        leaders.leadsNothingBut(N2, new TreeMap<>());
+        list(N2);
         holds("n1 in 5");
-        leaders.leadsNothingBut(N1, new TreeMap<>(Map.of(GROUP, 5L)));
+        list(N1, new Leadership(GROUP, 5));
         holds("n1 in 5");
-        leaders.leadsNothingBut(N1, new TreeMap<>());
+        list(N1);
         holds("nobody in 5");
     }
 

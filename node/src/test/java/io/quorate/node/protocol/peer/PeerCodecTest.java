@@ -128,7 +128,8 @@ class PeerCodecTest {
                 Optional.of(new ClockReading(1_800_000_000_000L, 1_700_000_000_000L)),
                 PeerMessage.Lineage.NONE,
                 "host:9092",
-                "eu-1a");
+                "eu-1a",
+                new PeerMessage.ListSync(List.of(4L, 5L), OptionalLong.of(0), true));
 
         assertEquals(
                 status,
