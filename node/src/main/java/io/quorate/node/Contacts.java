@@ -5,7 +5,7 @@ import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.PeerGuard;
 import io.quorate.node.cluster.admission.PeerRecords;
 import io.quorate.node.cluster.admission.Registrations;
-import io.quorate.node.cluster.metadata.Gossip;
+import io.quorate.node.cluster.leaders.Gossip;
 import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.seam.PeerMessage;

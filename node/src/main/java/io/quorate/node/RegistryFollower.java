@@ -3,8 +3,8 @@ package io.quorate.node;
 
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.admission.PeerGuard;
-import io.quorate.node.cluster.metadata.Gossip;
-import io.quorate.node.cluster.metadata.Leaders;
+import io.quorate.node.cluster.leaders.Gossip;
+import io.quorate.node.cluster.leaders.Leaders;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.group.GroupName;

@@ -3,8 +3,7 @@
 /**
  * Which nodes, topics and placements are there? Read {@link io.quorate.node.cluster.metadata.MetadataStateMachine},
  * which is the registry, then {@link io.quorate.node.cluster.metadata.MetadataService}, which changes it, and
- * {@code ClusterReconciler}, which acts on it. Leaders are not in the registry:
- * {@link io.quorate.node.cluster.metadata.Gossip} announces them.
+ * {@code ClusterReconciler}, which acts on it. Leaders are not in the registry.
  */
 @NullMarked
 package io.quorate.node.cluster.metadata;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.report;
 
-import io.quorate.node.cluster.metadata.Leaders;
+import io.quorate.node.cluster.leaders.Leaders;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.replication.hosting.LocalReplicas;

@@ -5,7 +5,7 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.GroupReports;
 import io.quorate.node.cluster.events.FlightRecorder;
-import io.quorate.node.cluster.metadata.Leaders;
+import io.quorate.node.cluster.leaders.Leaders;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.Peers;

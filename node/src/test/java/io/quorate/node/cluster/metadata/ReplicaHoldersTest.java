@@ -3,6 +3,8 @@ package io.quorate.node.cluster.metadata;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.node.cluster.leaders.ClusterLeaderLocator;
+import io.quorate.node.cluster.leaders.Leaders;
 import io.quorate.node.cluster.metadata.TopicState.PartitionState;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.group.GroupName;

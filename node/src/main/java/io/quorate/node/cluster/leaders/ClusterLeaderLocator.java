@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.cluster.metadata;
+package io.quorate.node.cluster.leaders;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.cluster.metadata.Peers;
+import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.replication.group.MemberId;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.cluster.metadata;
+package io.quorate.node.cluster.leaders;
 
 import io.quorate.node.feature.Feature;
 import io.quorate.node.feature.Features;

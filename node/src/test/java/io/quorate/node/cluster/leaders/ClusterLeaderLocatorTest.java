@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.cluster.metadata;
+package io.quorate.node.cluster.leaders;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.seam.Clock;
 import io.quorate.raft.Membership;
