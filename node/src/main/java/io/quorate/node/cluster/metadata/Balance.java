@@ -11,9 +11,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -26,8 +29,7 @@ final class Balance {
     record Move(PartitionState partition, List<NodeId> to) {}
 
     private final Zones zones;
-    /** By group id, for the partitions whose topic prefers a zone for its leaders. */
-    private final Map<Long, String> leaderZones;
+    private final LongFunction<String> leaderZones;
     /** By number of replicas: how many of them one zone may have. */
     private final Map<Integer, Integer> limits = new TreeMap<>();
 
@@ -37,6 +39,8 @@ final class Balance {
 
     private final NavigableMap<Long, PartitionState> partitions = new TreeMap<>();
     private final NavigableMap<Long, List<NodeId>> places = new TreeMap<>();
+    /** The groups on each node in {@link #places}, so that a search visits only those of one node. */
+    private final Map<NodeId, NavigableSet<Long>> groupsOn = new TreeMap<>();
     /** The last group id that each search has seen. Starting over for every move would take quadratic time. */
     private final Map<Search, Long> searchedTo = new LinkedHashMap<>();
 
@@ -51,26 +55,33 @@ final class Balance {
 
     /**
      * @param nodes the nodes that may hold replicas
-     * @param partitions all partitions of the cluster
+     * @param loads of all partitions of the cluster
      * @param zones also has the nodes that are leaving
-     * @param leaderZones by group id: the zone that the partition's topic prefers for its leaders, if there is one
+     * @param leaderZones by group id: the zone that the partition's topic prefers for its leaders; empty if it has none
      */
-    Balance(
-            Collection<NodeId> nodes,
-            Collection<PartitionState> partitions,
-            Zones zones,
-            Map<Long, String> leaderZones) {
+    Balance(Collection<NodeId> nodes, NodeLoads loads, Zones zones, LongFunction<String> leaderZones) {
         this.zones = zones;
         this.leaderZones = leaderZones;
         for (NodeId node : nodes) {
-            replicas.put(node, 0);
-            preferredLeaders.put(node, 0);
+            replicas.put(node, loads.replicas(node));
+            preferredLeaders.put(node, loads.preferredLeaders(node));
         }
-        for (PartitionState partition : partitions) {
-            this.partitions.put(partition.groupId(), partition);
-            count(partition.replicas(), 1);
-            places.put(partition.groupId(), partition.replicas());
+    }
+
+    private void include(PartitionState partition) {
+        if (partitions.putIfAbsent(partition.groupId(), partition) == null) {
+            place(partition.groupId(), partition.replicas());
         }
+    }
+
+    private void place(long groupId, List<NodeId> nodes) {
+        places.getOrDefault(groupId, List.of()).forEach(node -> groupsOn(node).remove(groupId));
+        places.put(groupId, nodes);
+        nodes.forEach(node -> groupsOn(node).add(groupId));
+    }
+
+    private NavigableSet<Long> groupsOn(NodeId node) {
+        return groupsOn.computeIfAbsent(node, first -> new TreeSet<>());
     }
 
     private void count(List<NodeId> nodes, int change) {
@@ -81,23 +92,32 @@ final class Balance {
     }
 
     private Move make(long groupId, List<NodeId> to) {
-        List<NodeId> ordered = zones.ledFrom(leaderZoneOf(groupId), to);
-        count(places.put(groupId, ordered), -1);
-        count(ordered, 1);
+        shift(groupId, zones.ledFrom(leaderZoneOf(groupId), to));
         return plannedMove(groupId);
+    }
+
+    private void shift(long groupId, List<NodeId> to) {
+        count(nodesOf(groupId), -1);
+        count(to, 1);
+        place(groupId, to);
+    }
+
+    /** Takes back a planned move that does not begin. */
+    void drop(Move move) {
+        shift(move.partition().groupId(), move.partition().replicas());
     }
 
     private Move plannedMove(long groupId) {
         return new Move(Objects.requireNonNull(partitions.get(groupId)), nodesOf(groupId));
     }
 
-    /** Returns the planned nodes of one of the partitions that the constructor was given. */
+    /** Returns the planned nodes of a partition that is included. */
     private List<NodeId> nodesOf(long groupId) {
         return Objects.requireNonNull(places.get(groupId));
     }
 
     private String leaderZoneOf(long groupId) {
-        return leaderZones.getOrDefault(groupId, "");
+        return leaderZones.apply(groupId);
     }
 
     private int limitFor(int copies) {
@@ -111,6 +131,7 @@ final class Balance {
      * @return empty if all eligible nodes already have a replica
      */
     Optional<Move> replace(PartitionState partition, NodeId gone, Optional<NodeId> successor) {
+        include(partition);
         List<NodeId> now = nodesOf(partition.groupId());
         List<NodeId> rest = now.stream().filter(node -> !node.equals(gone)).toList();
         int limit = limitFor(now.size());
@@ -133,6 +154,7 @@ final class Balance {
      * @param copies from 1 to the number of nodes that are up
      */
     Move resize(PartitionState partition, int copies, Predicate<NodeId> isUp) {
+        include(partition);
         return choose(partition.groupId(), partition.replicas(), copies, isUp);
     }
 
@@ -155,8 +177,11 @@ final class Balance {
     /**
      * Plans a small number of moves that spread each partition over the zones. They also even out replicas and preferred
      * leaders, to within one per node if the zones allow it.
+     *
+     * @param all all partitions of the cluster
      */
-    List<Move> plan() {
+    List<Move> plan(Collection<PartitionState> all) {
+        all.forEach(this::include);
         NavigableMap<Long, List<NodeId>> before = new TreeMap<>(places);
         before.forEach(this::spread);
         boolean hasMoved = true;
@@ -201,8 +226,9 @@ final class Balance {
     }
 
     private boolean evenReplicas() {
+        List<NodeId> emptiestFirst = byCount(replicas, false);
         for (NodeId full : byCount(replicas, true)) {
-            for (NodeId empty : byCount(replicas, false)) {
+            for (NodeId empty : emptiestFirst) {
                 if (replicas.getOrDefault(full, 0) - replicas.getOrDefault(empty, 0) < 2) {
                     break;
                 }
@@ -217,8 +243,9 @@ final class Balance {
     }
 
     private boolean evenPreferredLeaders() {
+        List<NodeId> emptiestFirst = byCount(preferredLeaders, false);
         for (NodeId full : byCount(preferredLeaders, true)) {
-            for (NodeId empty : byCount(preferredLeaders, false)) {
+            for (NodeId empty : emptiestFirst) {
                 if (preferredLeaders.getOrDefault(full, 0) - preferredLeaders.getOrDefault(empty, 0) < 2) {
                     break;
                 }
@@ -237,11 +264,11 @@ final class Balance {
 
     /** Returns the group id of the next match. */
     private Optional<Long> next(Search search) {
-        for (var place :
-                places.tailMap(searchedTo.getOrDefault(search, -1L), false).entrySet()) {
-            if (search.matches(place.getValue()) && keepsZones(search, place.getKey(), place.getValue())) {
-                searchedTo.put(search, place.getKey());
-                return Optional.of(place.getKey());
+        for (long groupId : groupsOn(search.from()).tailSet(searchedTo.getOrDefault(search, -1L), false)) {
+            List<NodeId> nodes = nodesOf(groupId);
+            if (search.matches(nodes) && keepsZones(search, groupId, nodes)) {
+                searchedTo.put(search, groupId);
+                return Optional.of(groupId);
             }
         }
         searchedTo.put(search, Long.MAX_VALUE);

@@ -11,6 +11,7 @@ import io.quorate.node.cluster.metadata.NodeRecord.State;
 import io.quorate.node.cluster.metadata.TopicState.PartitionState;
 import io.quorate.node.cluster.zone.Zones;
 import io.quorate.node.feature.Feature;
+import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.Membership;
@@ -19,6 +20,7 @@ import io.quorate.raft.log.NodeId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -40,9 +42,6 @@ import org.slf4j.LoggerFactory;
  * remaining moves of a rebalancing and the named successors of nodes are lost with the leader. Event loop only.
  */
 final class ClusterReconciler {
-    /** Draining and rebalancing wait while this many partitions move. An operator can still move single ones. */
-    static final int MAX_MOVES = 4;
-
     private static final Logger LOG = LoggerFactory.getLogger(ClusterReconciler.class);
 
     /** Proposes a change on this leader and reports its outcome. */
@@ -51,6 +50,7 @@ final class ClusterReconciler {
     private final MetadataStateMachine registry;
     private final Replica replica;
     private final Peers peers;
+    private final LeaderLocator locator;
     private final Function<NodeId, Optional<Long>> asking;
     private final Proposer proposer;
 
@@ -60,6 +60,9 @@ final class ClusterReconciler {
     private final SortedMap<Long, Integer> settled = new TreeMap<>();
 
     private final SortedMap<NodeId, NodeId> successors = new TreeMap<>();
+    /** By leaving node: the groups that it had at the last search, and whose move has not been seen since. */
+    private final SortedMap<NodeId, ArrayDeque<Long>> toDrain = new TreeMap<>();
+
     private final ArrayDeque<Balance.Move> planned = new ArrayDeque<>();
 
     /** @param asking returns the disk id of a node that asks to be admitted */
@@ -67,11 +70,13 @@ final class ClusterReconciler {
             MetadataStateMachine registry,
             Replica replica,
             Peers peers,
+            LeaderLocator locator,
             Function<NodeId, Optional<Long>> asking,
             Proposer proposer) {
         this.registry = registry;
         this.replica = replica;
         this.peers = peers;
+        this.locator = locator;
         this.asking = asking;
         this.proposer = proposer;
     }
@@ -85,6 +90,7 @@ final class ClusterReconciler {
     void forget() {
         underWay.clear();
         successors.clear();
+        toDrain.clear();
         planned.clear();
     }
 
@@ -219,8 +225,7 @@ final class ClusterReconciler {
     }
 
     private boolean holds(NodeId node) {
-        return registry.allPartitions().stream()
-                .anyMatch(partition -> partition.memberOn(node).isPresent());
+        return registry.holdsAny(node);
     }
 
     // ---- replicas
@@ -249,13 +254,13 @@ final class ClusterReconciler {
         if (copies == 0 || up.size() < copies || up.size() < holders().size() && waitsForZone(up, copies)) {
             return;
         }
-        Balance balance = null;
+        Step step = null;
         for (PartitionState partition : topic.partitions()) {
-            if (partition.target().size() != copies
-                    && !isBegun(partition)
-                    && (!partition.isSettled() || freeMoves() > 0 && hasQuorum(partition))) {
-                balance = balance != null ? balance : balance();
-                begin(balance.resize(partition, copies, peers::takesPart));
+            if (partition.target().size() != copies && (!partition.isSettled() || hasQuorum(partition))) {
+                step = step != null ? step : new Step();
+                if (!step.isBegun(partition) && (!partition.isSettled() || !step.slots.isCongested())) {
+                    step.beginOrDrop(step.balance.resize(partition, copies, peers::takesPart));
+                }
             }
         }
     }
@@ -266,12 +271,6 @@ final class ClusterReconciler {
         return zones.canSurvive(holders(), copies) && !zones.canSurvive(up, copies);
     }
 
-    private boolean isBegun(PartitionState partition) {
-        return underWay.stream()
-                .anyMatch(
-                        change -> change instanceof Change.MovePartition move && move.groupId() == partition.groupId());
-    }
-
     /** A partition without a majority cannot finish a move, and would keep the others from theirs. */
     private boolean hasQuorum(PartitionState partition) {
         return partition.replicas().stream().filter(peers::takesPart).count()
@@ -279,72 +278,125 @@ final class ClusterReconciler {
     }
 
     private void drain() {
-        if (registry.nodes().values().stream().noneMatch(record -> record.state() == State.LEAVING)) {
-            return;
-        }
-        Balance balance = balance();
-        long freeMoves = freeMoves();
-        for (NodeRecord record : registry.nodes().values()) {
-            if (record.state() != State.LEAVING) {
-                continue;
+        List<NodeId> leaving = registry.nodes().values().stream()
+                .filter(record -> record.state() == State.LEAVING)
+                .map(NodeRecord::node)
+                .filter(node -> registry.loads().replicas(node) > 0)
+                .toList();
+        toDrain.keySet().retainAll(leaving);
+        leaving.forEach(node -> drain(node, new Step()));
+    }
+
+    private void drain(NodeId node, Step step) {
+        Optional<NodeId> successor = Optional.ofNullable(successors.get(node));
+        Consumer<PartitionState> replace = partition -> {
+            if (!step.isBegun(partition)) {
+                step.balance.replace(partition, node, successor).ifPresent(step::beginOrDrop);
             }
-            for (PartitionState partition : registry.allPartitions()) {
-                // A partition that is already moving ignores the limit. Its target may be dead, so the move might never
-                // finish.
-                if (partition.replicas().contains(record.node()) && (freeMoves > 0 || !partition.isSettled())) {
-                    Optional<Balance.Move> move = balance.replace(
-                            partition, record.node(), Optional.ofNullable(successors.get(record.node())));
-                    move.ifPresent(this::begin);
-                    freeMoves -= move.isPresent() ? 1 : 0;
-                }
-            }
+        };
+        List.copyOf(registry.movingGroups())
+                .forEach(groupId -> placedOn(node, groupId).ifPresent(replace));
+        ArrayDeque<Long> groups = toDrain.computeIfAbsent(node, first -> new ArrayDeque<>());
+        if (groups.isEmpty()) {
+            registry.allPartitions().stream()
+                    .filter(partition -> partition.replicas().contains(node))
+                    .forEach(partition -> groups.add(partition.groupId()));
         }
+        for (Iterator<Long> next = groups.iterator(); next.hasNext() && !step.slots.isCongested(); ) {
+            placedOn(node, next.next()).ifPresentOrElse(replace, next::remove);
+        }
+    }
+
+    private Optional<PartitionState> placedOn(NodeId node, long groupId) {
+        return registry.partition(groupId)
+                .filter(partition -> partition.replicas().contains(node));
     }
 
     private void rebalance() {
-        long freeMoves = freeMoves();
-        while (!planned.isEmpty() && freeMoves > 0) {
-            Balance.Move move = planned.poll();
+        if (planned.isEmpty()) {
+            return;
+        }
+        Step step = new Step();
+        Set<NodeId> holders = new TreeSet<>(holders());
+        List<Balance.Move> waiting = new ArrayList<>();
+        while (!planned.isEmpty() && !step.slots.isCongested()) {
+            Balance.Move move = planned.remove();
             Optional<PartitionState> now = registry.partition(move.partition().groupId());
             if (now.isPresent()
                     && now.get().placement() == move.partition().placement()
-                    && holders().containsAll(move.to())) {
-                begin(move);
-                freeMoves--;
+                    && holders.containsAll(move.to())
+                    && !step.beginIfFree(move)) {
+                waiting.add(0, move);
             }
         }
+        waiting.forEach(planned::addFirst);
     }
 
-    private void begin(Balance.Move move) {
-        propose(new Change.MovePartition(
-                move.partition().groupId(), move.to(), move.partition().placement()));
-    }
+    /** Begins moves. It knows the loads and the moves under way, at a cost that follows only the nodes and moves. */
+    private final class Step {
+        final Balance balance = balance();
+        final MoveSlots slots = new MoveSlots();
+        private final Set<Long> begun = new TreeSet<>();
 
-    /** Returns how many more moves may start now. */
-    private long freeMoves() {
-        long moving = registry.movingGroups().size();
-        long begun = underWay.stream()
-                .filter(change -> change instanceof Change.MovePartition)
-                .count();
-        return MAX_MOVES - moving - begun;
+        Step() {
+            for (long groupId : registry.movingGroups()) {
+                slots.take(busyWith(
+                        groupId, registry.partition(groupId).orElseThrow().replicas()));
+            }
+            for (Change change : underWay) {
+                if (change instanceof Change.MovePartition move) {
+                    slots.take(busyWith(move.groupId(), move.nodes()));
+                    begun.add(move.groupId());
+                }
+            }
+        }
+
+        /** The leader sends the log, even if it is about to lose its replica. */
+        private Set<NodeId> busyWith(long groupId, List<NodeId> target) {
+            Set<NodeId> nodes = new TreeSet<>(target);
+            registry.nameOf(groupId).flatMap(locator::leaderOf).ifPresent(nodes::add);
+            return nodes;
+        }
+
+        boolean isBegun(PartitionState partition) {
+            return begun.contains(partition.groupId());
+        }
+
+        boolean beginIfFree(Balance.Move move) {
+            boolean isFree = slots.admits(busyWith(move.partition().groupId(), move.to()));
+            if (isFree) {
+                begin(move);
+            }
+            return isFree;
+        }
+
+        /** A partition that is already moving ignores the limit. Its target may be dead, so that move might never end. */
+        void beginOrDrop(Balance.Move move) {
+            if (!move.partition().isSettled()) {
+                begin(move);
+            } else if (!beginIfFree(move)) {
+                balance.drop(move);
+            }
+        }
+
+        private void begin(Balance.Move move) {
+            PartitionState partition = move.partition();
+            slots.take(busyWith(partition.groupId(), move.to()));
+            begun.add(partition.groupId());
+            propose(new Change.MovePartition(partition.groupId(), move.to(), partition.placement()));
+        }
     }
 
     Balance balance() {
-        SortedMap<Long, String> leaderZones = new TreeMap<>();
-        for (TopicState topic : registry.topics().values()) {
-            String zone = topic.settings().get(TopicSetting.LEADER_ZONE);
-            if (!zone.isEmpty()) {
-                topic.partitions().forEach(partition -> leaderZones.put(partition.groupId(), zone));
-            }
-        }
-        return new Balance(holders(), registry.allPartitions(), zones(), leaderZones);
+        return new Balance(holders(), registry.loads(), zones(), groupId -> registry.nameOf(groupId)
+                .flatMap(name -> registry.topic(name.topic()))
+                .map(topic -> topic.settings().get(TopicSetting.LEADER_ZONE))
+                .orElse(""));
     }
 
     /** Chooses the nodes for further partitions of a topic with these settings. */
     List<List<NodeId>> place(int count, int replicationFactor, TopicSettings settings) {
-        List<List<NodeId>> existing = new ArrayList<>(registry.partitions());
-        registry.allPartitions().forEach(partition -> existing.add(partition.replicas()));
-        return new Placement(holders(), zones(), existing)
+        return new Placement(holders(), zones(), registry.loads())
                 .place(count, replicationFactor, settings.get(TopicSetting.LEADER_ZONE));
     }
 
@@ -387,7 +439,7 @@ final class ClusterReconciler {
     void plan(List<Balance.Move> moves) {
         planned.clear();
         planned.addAll(moves);
-        LOG.info("rebalancing: {} partitions are moved, {} at a time", moves.size(), MAX_MOVES);
+        LOG.info("rebalancing: {} partitions are moved, {}", moves.size(), MoveSlots.PACE);
         run();
     }
 }

@@ -118,7 +118,7 @@ public final class MetadataService implements ReplicaListener {
         this.listener = listener;
         snapshot.ifPresent(machine::restore);
         this.replica = newReplica.apply(machine, this);
-        this.reconciler = new ClusterReconciler(machine, replica, peers, asking, this::propose);
+        this.reconciler = new ClusterReconciler(machine, replica, peers, locator, asking, this::propose);
         this.features = new FeatureGate(machine, peers);
         this.operators = new OperatorChanges(machine, reconciler, features, asking, time::millis, this::propose);
         this.catchUp = new CatchUp(replica, loop);

@@ -147,6 +147,19 @@ public final class MetadataStateMachine implements StateMachine {
         return index.moving();
     }
 
+    /** Returns the running counts of the placements. Only the registry changes them. */
+    NodeLoads loads() {
+        return index.loads();
+    }
+
+    /** Whether the node has a replica, or is getting or losing one. */
+    boolean holdsAny(NodeId node) {
+        return loads().replicas(node) > 0
+                || movingGroups().stream()
+                        .anyMatch(groupId ->
+                                partition(groupId).orElseThrow().memberOn(node).isPresent());
+    }
+
     /** Returns the topics of users in which some partition has another number of replicas than the topic asks for. */
     List<TopicState> topicsToResize() {
         return index.toResize().stream()

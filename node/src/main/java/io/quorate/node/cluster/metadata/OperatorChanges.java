@@ -251,8 +251,7 @@ final class OperatorChanges {
                 new Change.ChangeNodeState(node.get(), next),
                 next == State.REMOVED
                         ? "node " + nodeId + " may not join any more"
-                        : "node " + nodeId + " leaves: its " + held + " replicas go to other nodes, "
-                                + ClusterReconciler.MAX_MOVES + " at a time",
+                        : "node " + nodeId + " leaves: its " + held + " replicas go to other nodes, " + MoveSlots.PACE,
                 new Request(request.key(), result -> {
                     aboutToLeave.remove(node.get());
                     request.answer().accept(result);
@@ -358,7 +357,7 @@ final class OperatorChanges {
     }
 
     private void rebalance(ClusterChange.Rebalance rebalance, Request request) {
-        List<Balance.Move> moves = reconciler.balance().plan();
+        List<Balance.Move> moves = reconciler.balance().plan(registry.allPartitions());
         List<ClusterChange.Move> reported = new ArrayList<>(moves.size());
         for (Balance.Move move : moves) {
             registry.nameOf(move.partition().groupId())
@@ -378,7 +377,7 @@ final class OperatorChanges {
                         moves.isEmpty()
                                 ? "the replicas are spread evenly already"
                                 : moves.size() + (rebalance.dryRun() ? " partitions would move" : " partitions move")
-                                        + ", " + ClusterReconciler.MAX_MOVES + " at a time",
+                                        + ", " + MoveSlots.PACE,
                         reported)));
     }
 }

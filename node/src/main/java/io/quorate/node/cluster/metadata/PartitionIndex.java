@@ -12,7 +12,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Finds the registry's partitions by group id, and those that move, without a search through all topics. */
+/** Finds the registry's partitions by group id, and those that move, without a search through all topics. It also counts each node's load. */
 final class PartitionIndex {
     /** Partitions that were created together have consecutive group ids, so one entry describes all of them. */
     private record Run(String topic, int firstPartition, int partitions) {}
@@ -24,6 +24,8 @@ final class PartitionIndex {
     /** The names of the topics whose number of replicas is being changed. */
     private final SortedSet<String> toResize = new TreeSet<>();
 
+    private final NodeLoads loads = new NodeLoads();
+
     /** @param before the partitions that the topic had until now */
     void put(TopicState topic, List<PartitionState> before) {
         List<PartitionState> partitions = topic.partitions();
@@ -32,6 +34,10 @@ final class PartitionIndex {
             PartitionState partition = partitions.get(next - 1);
             if (next > before.size() || !partition.equals(before.get(next - 1))) {
                 noteMove(partition);
+                loads.count(partition.replicas(), 1);
+                if (next <= before.size()) {
+                    loads.count(before.get(next - 1).replicas(), -1);
+                }
             }
             if (next == partitions.size() || partitions.get(next).groupId() != partition.groupId() + 1) {
                 runs.put(partitions.get(first).groupId(), new Run(topic.name(), first, next - first));
@@ -58,6 +64,7 @@ final class PartitionIndex {
         toResize.remove(topic.name());
         for (PartitionState partition : topic.partitions()) {
             runs.remove(partition.groupId());
+            loads.count(partition.replicas(), -1);
             moving.remove(partition.groupId());
         }
     }
@@ -70,6 +77,10 @@ final class PartitionIndex {
         Run run = found.getValue();
         return Optional.of(
                 new GroupName(groupId, run.topic(), run.firstPartition() + (int) (groupId - found.getKey())));
+    }
+
+    NodeLoads loads() {
+        return loads;
     }
 
     SortedSet<String> toResize() {

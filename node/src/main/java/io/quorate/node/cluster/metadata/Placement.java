@@ -25,13 +25,14 @@ public final class Placement {
      * @param existing the nodes of each existing partition, with the preferred leader first
      */
     public Placement(Iterable<NodeId> nodes, Zones zones, Iterable<List<NodeId>> existing) {
+        this(nodes, zones, NodeLoads.of(existing));
+    }
+
+    Placement(Iterable<NodeId> nodes, Zones zones, NodeLoads existing) {
         this.zones = zones;
         for (NodeId node : nodes) {
-            replicas.put(node, 0);
-            preferredLeaders.put(node, 0);
-        }
-        for (List<NodeId> partition : existing) {
-            count(partition);
+            replicas.put(node, existing.replicas(node));
+            preferredLeaders.put(node, existing.preferredLeaders(node));
         }
     }
 

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
@@ -57,8 +56,8 @@ class PlacementTest {
         List<List<NodeId>> places = new Placement(nodes(3), Zones.NONE, List.of()).place(12_000, 3, "");
         places.forEach(place -> partitions.add(new TopicState.PartitionState(partitions.size(), place)));
 
-        new Balance(nodes(9), partitions, Zones.NONE, Map.of())
-                .plan()
+        new Balance(nodes(9), NodeLoads.of(places), Zones.NONE, groupId -> "")
+                .plan(partitions)
                 .forEach(move -> places.set((int) move.partition().groupId(), move.to()));
 
         for (NodeId node : nodes(9)) {

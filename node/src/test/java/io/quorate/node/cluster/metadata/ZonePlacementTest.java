@@ -57,10 +57,14 @@ class ZonePlacementTest {
 
         Balance balance() {
             return new Balance(
-                    nodes,
-                    IntStream.range(0, places.size()).mapToObj(this::partition).toList(),
-                    new Zones(zoneOf),
-                    leaderZones);
+                    nodes, NodeLoads.of(places), new Zones(zoneOf), groupId -> leaderZones.getOrDefault(groupId, ""));
+        }
+
+        List<Balance.Move> plan() {
+            return balance()
+                    .plan(IntStream.range(0, places.size())
+                            .mapToObj(this::partition)
+                            .toList());
         }
 
         void apply(Balance.Move move) {
@@ -68,7 +72,7 @@ class ZonePlacementTest {
         }
 
         void rebalance() {
-            balance().plan().forEach(this::apply);
+            plan().forEach(this::apply);
         }
 
         void remove(List<NodeId> gone, Optional<NodeId> successor) {
@@ -155,7 +159,7 @@ class ZonePlacementTest {
             return "resize";
         } else if (choice == 5) {
             cluster.rebalance();
-            assertEquals(List.of(), cluster.balance().plan(), "a second rebalance moves nothing");
+            assertEquals(List.of(), cluster.plan(), "a second rebalance moves nothing");
             return "rebalance";
         }
         cluster.create(1 + random.nextInt(5), copies, random.nextBoolean() ? "" : any(ZONES, random));
