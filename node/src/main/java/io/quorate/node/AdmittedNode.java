@@ -497,7 +497,7 @@ final class AdmittedNode {
 
     void gossipAndReconcile() {
         gossip.repeat();
-        ticked.checkLeaders(leaders::denies);
+        ticked.checkLeaders(leaders);
         metadata.keepUp();
     }
 
@@ -562,7 +562,7 @@ final class AdmittedNode {
         if (!leaders.onStatus(from, status, ended::add)) {
             gossip.askForList(from);
         }
-        ended.forEach(groupId -> ticked.checkLeader(groupId, leaders::denies));
+        ended.forEach(groupId -> ticked.checkLeader(groupId, leaders));
         if (status.sync().wantsList()) {
             gossip.tellAll(from);
         }

@@ -15,6 +15,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.message.HeartbeatResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -113,8 +114,11 @@ class QuiescenceTest {
     }
 
     @Test
-    @DisplayName("wake their followers again and again while the list of the leader's node lacks them")
+    @DisplayName("all wake within a second if they have become idle though the list of the leader's node lacks them")
     void deniedLeadership() {
+        cluster.create("many", 750, 3, 0).value();
+        cluster.create("more", 750, 3, 0).value();
+        cluster.run(5_000);
         cluster.network()
                 .speak((from, to, message) -> message instanceof PeerMessage.Status status
                         ? new PeerMessage.Status(
@@ -132,13 +136,20 @@ class QuiescenceTest {
                                 "",
                                 "")
                         : message);
-        cluster.run(5_000);
+        cluster.run(3_000);
         messages.clear();
 
         // The lists do not change any more, and the leaders have made their followers idle again.
-        cluster.run(2_000);
+        cluster.run(1_000);
 
-        assertFalse(messagesOfGroups().isEmpty());
+        long calling = messages.stream()
+                .filter(PeerMessage.ForGroup.class::isInstance)
+                .map(PeerMessage.ForGroup.class::cast)
+                .filter(sent -> sent.message() instanceof HeartbeatResponse call && !call.quiescent())
+                .map(PeerMessage.ForGroup::groupId)
+                .distinct()
+                .count();
+        assertTrue(calling >= 1_506, () -> calling + " groups are awake");
     }
 
     @Test

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.leaders;
 
+import io.quorate.node.replication.replica.TickedReplicas;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.TermLimits;
 import io.quorate.raft.log.NodeId;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * disagreement about a leader never looks like a lost status, and a status costs only as much as it changes. Event loop
  * only.
  */
-public final class Leaders {
+public final class Leaders implements TickedReplicas.LeaderLists {
     /**
      * @param leader empty if no leader is known
      * @param generation the highest generation that was reported
@@ -141,14 +142,15 @@ public final class Leaders {
         }
     }
 
-    /** Whether the node's list is current, and does not have the group in this generation. */
+    @Override
+    public boolean confirms(NodeId node, long groupId, long generation) {
+        PeerMessage.Leadership told = peer(node).list.get(groupId);
+        return told != null && told.generation() == generation;
+    }
+
+    @Override
     public boolean denies(NodeId node, long groupId, long generation) {
-        Peer peer = byNode.get(node);
-        if (peer == null || !peer.isCurrent) {
-            return false;
-        }
-        PeerMessage.Leadership told = peer.list.get(groupId);
-        return told == null || told.generation() != generation;
+        return peer(node).isCurrent && !confirms(node, groupId, generation);
     }
 
     /** Returns the placement whose members the group has committed, by the list of its leader; 0 if none is known. */

@@ -30,8 +30,6 @@ public final class TickedReplicas {
     /** This many idle replicas are checked for absent followers in each tick, in turns. */
     private static final int CHECKS_PER_TICK = 16;
 
-    private static final int LEADERS_PER_ROUND = 1_000;
-
     /** The replicas that wait for their turn to campaign. */
     private final Set<ReplicaTicks> queued = new LinkedHashSet<>();
 
@@ -41,8 +39,8 @@ public final class TickedReplicas {
     /** The group that was last checked for absent followers. */
     private long checkedGroup = -1;
 
-    /** The group whose leader {@link #checkLeaders} has checked last. */
-    private long leaderCheckedGroup = -1;
+    /** The replicas that have become idle, until the list of their leader's node is seen to have their group. */
+    private final Set<ReplicaTicks> unconfirmed = new LinkedHashSet<>();
 
     /** How many passes over the idle replicas are left. None is needed while no follower is absent. */
     private int passesLeft;
@@ -127,6 +125,7 @@ public final class TickedReplicas {
             awake.add(member);
         } else if (member.replica().isRunning()) {
             idle.put(member.groupId(), member);
+            unconfirmed.add(member);
             if (member.replica().core().missesFollowers()) {
                 expectAbsentFollowers();
             }
@@ -194,37 +193,40 @@ public final class TickedReplicas {
         List.copyOf(queued).forEach(member -> member.replica().silent(node, ticks));
     }
 
-    /** Wakes the group's replica if it is idle and its leader's node denies the leadership. It then looks for a leader. */
-    public void checkLeader(long groupId, Denials denials) {
+    /** Call when the group has left the list of a node. Its idle replica may have to look for a leader. */
+    public void checkLeader(long groupId, LeaderLists lists) {
         ReplicaTicks member = idle.get(groupId);
-        if (member != null) {
-            checkLeader(member, denials);
+        if (member != null && !confirmOrWake(member, lists)) {
+            unconfirmed.add(member);
         }
     }
 
-    private static void checkLeader(ReplicaTicks member, Denials denials) {
+    /** Checks the replicas that have become idle. A late heartbeat can cause that after the leader has resigned. */
+    public void checkLeaders(LeaderLists lists) {
+        List<ReplicaTicks> due = List.copyOf(unconfirmed);
+        unconfirmed.clear();
+        due.forEach(member -> checkLeader(member.groupId(), lists));
+    }
+
+    /** Returns false if the list of the leader's node cannot tell, because a status was lost. */
+    private static boolean confirmOrWake(ReplicaTicks member, LeaderLists lists) {
         RaftCore core = member.replica().core();
-        if (core.leader().isPresent()
-                && denials.denies(MemberId.node(core.leader().get()), member.groupId(), core.term())) {
+        if (core.leader().isEmpty() || core.role() == RaftCore.Role.LEADER) {
+            return true;
+        }
+        NodeId node = MemberId.node(core.leader().get());
+        if (lists.denies(node, member.groupId(), core.term())) {
             member.replica().wake();
+            return true;
         }
-    }
-
-    /**
-     * Does the same for the next {@value #LEADERS_PER_ROUND} idle replicas, in turns. A late heartbeat can make a
-     * replica idle after its leader has resigned.
-     */
-    public void checkLeaders(Denials denials) {
-        for (int left = Math.min(LEADERS_PER_ROUND, idle.size()); left > 0 && !idle.isEmpty(); left--) {
-            Map.Entry<Long, ReplicaTicks> higher = idle.higherEntry(leaderCheckedGroup);
-            Map.Entry<Long, ReplicaTicks> next = higher != null ? higher : idle.firstEntry();
-            leaderCheckedGroup = next.getKey();
-            checkLeader(next.getValue(), denials);
-        }
+        return lists.confirms(node, member.groupId(), core.term());
     }
 
     /** The word of the other nodes about their own leaderships. */
-    public interface Denials {
+    public interface LeaderLists {
+        /** Whether the node's last word is that it leads the group in this generation. */
+        boolean confirms(NodeId node, long groupId, long generation);
+
         /** Whether the node is known not to lead the group in this generation. */
         boolean denies(NodeId node, long groupId, long generation);
     }
