@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
 import io.quorate.cli.base.LoopbackPorts;
+import io.quorate.client.ClientConfig;
+import io.quorate.client.measure.Source;
 import io.quorate.node.server.QuorateServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -391,5 +393,52 @@ class VerbsOnOneNodeTest {
         assertEquals(0, open.exitCode(), open.err());
         assertTrue(open.out().contains("open loop, 500 records/s"), open.out());
         assertTrue(open.out().contains("acked 100 · read 100 · lost 0"), open.out());
+    }
+
+    @Test
+    @DisplayName("measure readers that follow, and readers from the start, whether they decode or discard")
+    void benchWithReaders() {
+        for (String way : List.of("--readers=2", "--readers=2 --discard")) {
+            String common = "bench fan/0 --warmup=0s " + way;
+            Ran following = cli().run((common + " --records=500 --in-flight=50").split(" ", -1));
+            assertEquals(0, following.exitCode(), following.err());
+            assertTrue(following.out().contains("delivered 1,000 records"), following.out());
+            Ran fromStart = cli().run((common + " --from-start --for=50ms").split(" ", -1));
+            assertEquals(0, fromStart.exitCode(), fromStart.err());
+            assertTrue(fromStart.out().contains("2 readers from the start"), fromStart.out());
+            assertTrue(fromStart.out().contains("fan · nothing appended"), fromStart.out());
+        }
+    }
+
+    @Test
+    @DisplayName("count each record once in a reader that discards, in small batches and in large ones")
+    void discardingCountsExactly() throws InterruptedException {
+        assertEquals(
+                0, cli().run("bench", "skip/0", "--records=7", "--warmup=0s").exitCode());
+        try (Source source = Source.discarding(ClientConfig.of(server.clientAddress()), "skip", 0, true)) {
+            cli().run("bench", "skip/0", "--records=3", "--warmup=0s", "--in-flight=1", "--record-bytes=16");
+            cli().run("bench", "skip/0", "--records=2000", "--warmup=0s", "--record-bytes=1KiB");
+            long records = 0;
+            while (records < 2003) {
+                records += source.poll();
+            }
+
+            assertEquals(2003, records);
+        }
+    }
+
+    @Test
+    @DisplayName("refuse readers that cannot work, and name the cure")
+    void benchRefusesReaders() {
+        Map.of(
+                        "bench unread --readers=51", "--readers 51 is not 0 to 50",
+                        "bench unread --discard", "add --readers 1",
+                        "bench unread --readers=1 --discard", "name one: unread/0",
+                        "bench unread --readers=1 --from-start", "--records 200000")
+                .forEach((line, cure) -> {
+                    Ran ran = cli().run(line.split(" ", -1));
+                    assertEquals(2, ran.exitCode(), ran.err());
+                    assertTrue(ran.err().contains(cure), ran.err());
+                });
     }
 }

@@ -62,13 +62,16 @@ public final class Comparison {
 
     private static Contender contender(Path root, String name, int basePort) {
         Path kafka = root.resolve("benchmarks/kafka/target/dependency");
-        return switch (name) {
+        List<String> parts = List.of(name.split(",", -1));
+        List<String> settings = parts.subList(1, parts.size());
+        QuorateContender quorate = new QuorateContender(root.resolve("bin/quorate"), basePort, settings);
+        return switch (parts.get(0)) {
             case "kafka" -> new KafkaContender(kafka, false, basePort);
             case "kafka-flushed" -> new KafkaContender(kafka, true, basePort);
-            case "quorate" -> new QuorateContender(root.resolve("bin/quorate"), basePort);
-            case "quorate-kafka" -> new KafkaPortContender(new QuorateContender(root.resolve("bin/quorate"), basePort));
-            case "quorate-tls" -> new SecuredContender(new QuorateContender(root.resolve("bin/quorate"), basePort));
-            default -> new QuorateContender(Path.of(name).toAbsolutePath(), basePort);
+            case "quorate" -> quorate;
+            case "quorate-kafka" -> new KafkaPortContender(quorate);
+            case "quorate-tls" -> new SecuredContender(quorate);
+            default -> new QuorateContender(Path.of(parts.get(0)).toAbsolutePath(), basePort, settings);
         };
     }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.benchmarks.peers;
 
+import io.quorate.client.measure.Source;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -11,9 +12,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A replicated log to measure: three nodes on this machine, and partitions with a replica on each. */
+/** A replicated log to measure: nodes on this machine, and partitions with a replica on each. */
 interface Contender {
-    int NODES = 3;
+    /** Three, unless {@code tools/compare} asks for one. */
+    int NODES = Integer.getInteger("nodes", 3);
+
     int FIRST_BASE_PORT = 7800;
 
     /** Appends records with the log's own client, which batches and retries as it likes. */
@@ -26,6 +29,14 @@ interface Contender {
     interface Client extends Writer, AutoCloseable {
         /** Returns the node that leads the first partition, from 1. */
         int leader() throws ExecutionException, InterruptedException;
+
+        /**
+         * Opens a reader of the topic, with connections of its own.
+         *
+         * @param follows  whether it follows the log from its end, or reads it from its start again and again
+         * @param discards whether it leaves out the checksums and the copies of the records
+         */
+        Source reader(boolean follows, boolean discards);
 
         void deleteTopic() throws ExecutionException, InterruptedException;
 

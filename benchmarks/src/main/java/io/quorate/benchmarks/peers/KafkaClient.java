@@ -1,22 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.benchmarks.peers;
 
+import io.quorate.client.measure.Source;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +29,6 @@ final class KafkaClient implements Contender.Client {
     private final Admin admin;
     private final KafkaProducer<byte[], byte[]> producer;
     private long keys;
-    private long read;
 
     /** Waits for the nodes, and creates the topic. */
     KafkaClient(List<String> bootstrap, String topic, int partitions, Map<String, String> topicSettings)
@@ -77,49 +72,9 @@ final class KafkaClient implements Contender.Client {
                 (result, failure) -> done.accept(failure));
     }
 
-    /** Reads the whole topic again and again, at least once. The time starts when the consumer is connected. */
-    double readPerSecond(Duration length) {
-        List<TopicPartition> all = IntStream.range(0, partitions)
-                .mapToObj(partition -> new TopicPartition(topic, partition))
-                .toList();
-        // By default the fetch at the end of a pass would hold up the next pass for half a second.
-        Map<String, Object> settings = Map.of("bootstrap.servers", bootstrap, "fetch.max.wait.ms", 5);
-        try (KafkaConsumer<byte[], byte[]> consumer =
-                new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
-            consumer.assign(all);
-            long stored = consumer.endOffsets(all).values().stream()
-                    .mapToLong(Long::longValue)
-                    .sum();
-            long before = read;
-            long start = System.nanoTime();
-            do {
-                all.forEach(partition -> consumer.seek(partition, 0));
-                readPass(consumer, stored);
-            } while (System.nanoTime() - start < length.toNanos());
-            return (read - before) * 1e9 / (System.nanoTime() - start);
-        }
-    }
-
-    private void readPass(KafkaConsumer<byte[], byte[]> consumer, long stored) {
-        long[] nextOffsets = new long[partitions];
-        long end = read + stored;
-        while (read < end) {
-            long before = read;
-            for (ConsumerRecord<byte[], byte[]> record : consumer.poll(PATIENCE)) {
-                if (record.offset() != nextOffsets[record.partition()]++) {
-                    throw new IllegalStateException("partition " + record.partition() + " leapt to " + record.offset());
-                }
-                read++;
-            }
-            if (read == before) {
-                throw new IllegalStateException("no record within " + PATIENCE);
-            }
-        }
-    }
-
-    /** Counts the records of all reads so far. */
-    long recordsRead() {
-        return read;
+    @Override
+    public Source reader(boolean follows, boolean discards) {
+        return new KafkaSource(bootstrap, topic, partitions, follows, discards);
     }
 
     /**

@@ -30,7 +30,7 @@ record KafkaContender(Path libraries, boolean flushes, int basePort) implements 
                                 "controller.quorum.voters=" + peers(),
                                 "controller.listener.names=CONTROLLER",
                                 "listeners=PLAINTEXT://" + clientAddress(node) + ",CONTROLLER://" + peerAddress(node),
-                                "min.insync.replicas=2",
+                                "min.insync.replicas=" + Math.min(2, NODES),
                                 "log.segment.delete.delay.ms=1000",
                                 "log.initial.task.delay.ms=1000",
                                 "log.dirs=data"))

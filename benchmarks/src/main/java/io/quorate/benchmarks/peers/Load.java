@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.benchmarks.peers;
 
+import io.quorate.client.measure.Readers;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -45,6 +46,26 @@ final class Load {
         } while (System.nanoTime() - start < length.toNanos());
         await(window, inFlight);
         return records * 1e9 / (System.nanoTime() - start);
+    }
+
+    /**
+     * Keeps this many records unacknowledged or short of the slowest reader, and counts those of all readers. The
+     * readers must follow the log, and have all of it.
+     */
+    double deliveredPerSecond(int inFlight, Duration length, Readers readers) throws InterruptedException {
+        Semaphore window = new Semaphore(inFlight);
+        long before = readers.delivered() / readers.count();
+        long start = System.nanoTime();
+        long records = 0;
+        do {
+            records++;
+            await(window, 1);
+            readers.awaitEach(before + records - inFlight);
+            append(window::release);
+        } while (System.nanoTime() - start < length.toNanos());
+        await(window, inFlight);
+        readers.awaitEach(before + records);
+        return readers.count() * records * 1e9 / (System.nanoTime() - start);
     }
 
     /** Appends one record at a time, at least one. Returns the latencies in ascending order. */

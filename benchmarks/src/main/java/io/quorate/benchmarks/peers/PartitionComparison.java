@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.benchmarks.peers;
 
+import io.quorate.client.QuorateException;
+import io.quorate.client.measure.FlushProbe;
+import io.quorate.client.measure.ProcessorTimes;
+import io.quorate.client.measure.Readers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,6 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -73,13 +78,12 @@ public final class PartitionComparison {
         for (String warmUp : WARM_UPS) {
             measure(Workload.parse(warmUp), 0);
         }
-        List<String> rows = new ArrayList<>();
+        String ratio = contenders.size() > 1 ? " | first to last, round by round" : "";
+        System.out.println("| partitions | load | figure | " + String.join(" | ", contenders.keySet()) + ratio + " |");
+        System.out.println("|---".repeat(3 + contenders.size() + (ratio.isEmpty() ? 0 : 1)) + "|");
         for (Workload workload : workloads) {
-            rows.addAll(rows(workload, measure(workload, rounds)));
+            rows(workload, measure(workload, rounds)).forEach(System.out::println);
         }
-        System.out.println("| partitions | load | figure | " + String.join(" | ", contenders.keySet()) + " |");
-        System.out.println("|---".repeat(3 + contenders.size()) + "|");
-        rows.forEach(System.out::println);
     }
 
     /** Returns the figures of each round, for each log. A log that has failed a record has none. */
@@ -126,7 +130,7 @@ public final class PartitionComparison {
         String format =
                 switch (workload.pace()) {
                     case STEADY, SINGLE -> "%,.2f";
-                    case FULL, READ, FAILOVER -> "%,.0f";
+                    case FULL, FANOUT, READ, FAILOVER -> "%,.0f";
                 };
         return logs.stream()
                 .flatMap(List::stream)
@@ -139,9 +143,40 @@ public final class PartitionComparison {
                                 : Comparison.cell(
                                         rounds,
                                         round -> round.getOrDefault(figure, Double.NaN),
-                                        figure.startsWith("CPU") ? "%,.1f" : format))
-                        .collect(Collectors.joining(" | ", "| " + workload.cells() + " | " + figure + " | ", " |")))
+                                        figure.startsWith("CPU") ? "%,.2f" : format))
+                        .collect(Collectors.joining(
+                                " | ", "| " + workload.cells() + " | " + figure + " | ", ratio(logs, figure) + " |")))
                 .toList();
+    }
+
+    /** The last cell of a row. A ratio within one round is free of the machine's slow changes. */
+    private static String ratio(List<List<Map<String, Double>>> logs, String figure) {
+        if (logs.size() == 1) {
+            return "";
+        }
+        List<Map<String, Double>> first = logs.get(0);
+        List<Map<String, Double>> last = logs.get(logs.size() - 1);
+        List<Double> ratios = IntStream.range(0, Math.min(first.size(), last.size()))
+                .mapToObj(round -> first.get(round).getOrDefault(figure, Double.NaN)
+                        / last.get(round).getOrDefault(figure, Double.NaN))
+                .filter(Double::isFinite)
+                .toList();
+        return " | " + (ratios.isEmpty() ? "none" : Comparison.cell(ratios, Double::doubleValue, "%.2f"));
+    }
+
+    private static Map<String, Double> perRecord(ProcessorTimes.Used used, long records) {
+        Map<String, Double> micros = new TreeMap<>();
+        micros.put("CPU of the nodes, microseconds per record", 1e6 * used.seconds() / records);
+        if (!used.threads().isEmpty()) {
+            micros.put(
+                    "CPU of their busiest thread", 1e6 * used.threads().get(0).seconds() / records);
+            micros.put("CPU without Java's compilers", 1e6 * (used.seconds() - used.compilerSeconds()) / records);
+        }
+        return micros;
+    }
+
+    private interface Turn {
+        void take(Readers readers) throws InterruptedException, ExecutionException;
     }
 
     /** The turns of one log under one workload. */
@@ -163,43 +198,66 @@ public final class PartitionComparison {
         }
 
         private void warmUp() throws InterruptedException, ExecutionException {
-            if (workload.pace() == Workload.Pace.FAILOVER) {
-                return;
+            if (workload.pace() != Workload.Pace.FAILOVER) {
+                withReaders(readers -> {
+                    // The first records wait for the leaders of the new topic, which must not use up the warm-up.
+                    run(readers, turn.dividedBy(4));
+                    run(readers, turn.multipliedBy(WARM_UP_TURNS));
+                });
             }
-            // The first records wait for the leaders of the new topic, which must not use up the warm-up.
-            run(turn.dividedBy(4));
-            run(turn.multipliedBy(WARM_UP_TURNS));
         }
 
         private void takeTurn() throws InterruptedException, ExecutionException {
-            Map<String, Double> figures = workload.pace() == Workload.Pace.FAILOVER ? run(turn) : runWithCpu();
-            if (!failed) {
+            withReaders(readers -> {
+                Map<String, Double> figures = new TreeMap<>();
+                String busiest = "";
+                if (workload.pace() == Workload.Pace.FAILOVER) {
+                    figures.putAll(runWithProbe(readers));
+                } else {
+                    run(readers, turn.dividedBy(4));
+                    ProcessorTimes before =
+                            ProcessorTimes.now(cluster.processes().toList());
+                    long recordsBefore = workload.records(load, readers);
+                    figures.putAll(runWithProbe(readers));
+                    ProcessorTimes.Used used = ProcessorTimes.now(
+                                    cluster.processes().toList())
+                            .since(before)
+                            .orElseThrow(() -> new IllegalStateException("a node has ended"));
+                    figures.putAll(perRecord(used, workload.records(load, readers) - recordsBefore));
+                    busiest = used.threads().isEmpty()
+                            ? ""
+                            : ", busiest: " + used.threads().get(0).name();
+                }
                 rounds.add(figures);
-                System.err.println(workload.cells() + " | " + name + ": " + figures);
+                System.err.println(workload.cells() + " | " + name + ": " + figures + busiest);
+            });
+        }
+
+        private Map<String, Double> runWithProbe(Readers readers) throws InterruptedException, ExecutionException {
+            try (FlushProbe probe = cluster.probeDisk()) {
+                Map<String, Double> figures = new TreeMap<>(run(readers, turn));
+                figures.put("the disk's own longest flush, ms", probe.longestNanos() / 1e6);
+                return figures;
             }
         }
 
-        private Map<String, Double> runWithCpu() throws InterruptedException, ExecutionException {
-            run(turn.dividedBy(4));
-            double cpuBefore = CodecTrial.cpuSeconds(cluster.processes());
-            long recordsBefore = workload.records(load, client);
-            Map<String, Double> figures = new TreeMap<>(run(turn));
-            double cpuMicros = 1e6 * (CodecTrial.cpuSeconds(cluster.processes()) - cpuBefore);
-            figures.put(
-                    "CPU of the nodes, microseconds per record",
-                    cpuMicros / (workload.records(load, client) - recordsBefore));
-            return figures;
+        private Map<String, Double> run(Readers readers, Duration length)
+                throws InterruptedException, ExecutionException {
+            return workload.run(load, readers, client, cluster, length);
         }
 
-        private Map<String, Double> run(Duration length) throws InterruptedException, ExecutionException {
-            try {
-                return failed ? Map.of() : workload.run(load, client, cluster, length);
-            } catch (IllegalStateException failure) {
+        /** The readers end with the turn, so that they take nothing from the turns of the other logs. */
+        private void withReaders(Turn work) throws InterruptedException, ExecutionException {
+            if (failed) {
+                return;
+            }
+            try (Readers readers = workload.startReaders(load, client)) {
+                work.take(readers);
+            } catch (IllegalStateException | QuorateException failure) {
                 System.err.println(
                         workload.cells() + " | " + name + ": " + failure + ", caused by " + failure.getCause());
                 failed = true;
                 rounds.clear();
-                return Map.of();
             }
         }
     }

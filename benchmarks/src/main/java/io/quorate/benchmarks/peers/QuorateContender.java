@@ -7,11 +7,14 @@ import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.measure.Source;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,10 +52,11 @@ record QuorateContender(Path launcher, int basePort, List<String> settings) impl
         QuorateClient client = QuorateClient.connect(config);
         client.admin().createTopic(topic, partitions, NODES);
         return new Connected(
+                config,
                 client,
                 client.producer(topic, ProducerConfig.DEFAULT.withCompression(Compression.NONE)),
                 topic,
-                partitions > 1,
+                partitions,
                 new AtomicLong());
     }
 
@@ -60,13 +64,25 @@ record QuorateContender(Path launcher, int basePort, List<String> settings) impl
         return new ClientConfig(bootstrap(), Duration.ofMinutes(1), Duration.ofMillis(20), Duration.ofMillis(100));
     }
 
-    private record Connected(QuorateClient client, Producer producer, String topic, boolean keyed, AtomicLong keys)
+    private record Connected(
+            ClientConfig config, QuorateClient client, Producer producer, String topic, int partitions, AtomicLong keys)
             implements Client {
         @Override
         public void append(byte[] record, Consumer<@Nullable Exception> done) {
             producer.send(
-                    keyed ? LogRecord.of(Contender.key(keys.incrementAndGet()), record) : LogRecord.of(record),
+                    partitions > 1 ? LogRecord.of(Contender.key(keys.incrementAndGet()), record) : LogRecord.of(record),
                     (result, failure) -> done.accept(failure));
+        }
+
+        @Override
+        public Source reader(boolean follows, boolean discards) {
+            return discards
+                    ? Source.discarding(config, topic, 0, follows)
+                    : Source.decoding(
+                            config,
+                            topic,
+                            IntStream.range(0, partitions).boxed().collect(Collectors.toSet()),
+                            follows);
         }
 
         @Override

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.benchmarks.peers;
 
+import io.quorate.client.measure.FlushProbe;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -54,6 +55,15 @@ final class Trial implements AutoCloseable {
             nodes.add(command.start());
         }
         return start;
+    }
+
+    /** Starts to measure the disk of the nodes. */
+    FlushProbe probeDisk() {
+        try {
+            return FlushProbe.start(directory);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 
     Path homeOf(int node) {

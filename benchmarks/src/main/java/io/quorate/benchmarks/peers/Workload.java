@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.benchmarks.peers;
 
+import io.quorate.client.measure.Readers;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 
 /** A load of records of 1 KiB on a topic with this many partitions. */
-record Workload(Pace pace, int partitions) {
+record Workload(Pace pace, int partitions, int readers, boolean discards) {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final int IN_FLIGHT = 1_000;
     private static final int PER_SECOND = 2_000;
 
@@ -21,7 +24,8 @@ record Workload(Pace pace, int partitions) {
         FULL("1,000 in flight"),
         STEADY("2,000 per second"),
         SINGLE("one in flight"),
-        READ("one consumer"),
+        FANOUT("following"),
+        READ("from the start"),
         FAILOVER("leader killed");
 
         private final String words;
@@ -31,34 +35,49 @@ record Workload(Pace pace, int partitions) {
         }
     }
 
-    /** Parses a name such as {@code full:100}. */
+    /** Parses a name such as {@code full:100}, {@code fanout:1x20} or {@code read-discard:1x4}. */
     static Workload parse(String name) {
-        int colon = name.indexOf(':');
+        String[] parts = name.split(":", -1);
+        String[] numbers = parts[1].split("x", -1);
+        Pace pace = Pace.valueOf(parts[0].replace("-discard", "").toUpperCase(Locale.ROOT));
+        int usualReaders = pace == Pace.FANOUT || pace == Pace.READ ? 1 : 0;
         return new Workload(
-                Pace.valueOf(name.substring(0, colon).toUpperCase(Locale.ROOT)),
-                Integer.parseInt(name.substring(colon + 1)));
+                pace,
+                Integer.parseInt(numbers[0]),
+                numbers.length > 1 ? Integer.parseInt(numbers[1]) : usualReaders,
+                parts[0].endsWith("-discard"));
+    }
+
+    /** Starts the readers of one turn. Most workloads have none. */
+    Readers startReaders(Load load, Contender.Client client) throws InterruptedException {
+        while (pace == Pace.READ && load.appended() < RECORDS_TO_READ) {
+            load.recordsPerSecond(IN_FLIGHT_TO_FILL, Duration.ofMillis(100));
+        }
+        return Readers.start(readers, () -> client.reader(pace == Pace.FANOUT, discards), PATIENCE);
     }
 
     /** Returns the figures by their names. */
-    Map<String, Double> run(Load load, Contender.Client client, Trial cluster, Duration length)
+    Map<String, Double> run(Load load, Readers reading, Contender.Client client, Trial cluster, Duration length)
             throws InterruptedException, ExecutionException {
         return switch (pace) {
             case FULL -> Map.of("records/s", load.recordsPerSecond(IN_FLIGHT, length));
             case STEADY -> percentiles(load.latenciesMillis(PER_SECOND, length));
             case SINGLE -> percentiles(load.latenciesMillis(length));
+            case FANOUT -> Map.of("records/s delivered", load.deliveredPerSecond(IN_FLIGHT, length, reading));
             case READ -> {
-                while (load.appended() < RECORDS_TO_READ) {
-                    load.recordsPerSecond(IN_FLIGHT_TO_FILL, Duration.ofMillis(100));
-                }
-                yield Map.of("records/s", kafkas(client).readPerSecond(length));
+                reading.awaitEach(1);
+                long start = System.nanoTime();
+                long before = reading.delivered();
+                TimeUnit.NANOSECONDS.sleep(length.toNanos());
+                yield Map.of("records/s", (reading.delivered() - before) * 1e9 / (System.nanoTime() - start));
             }
             case FAILOVER -> Map.of("pause, ms", kafkas(client).failoverMillis(cluster, length));
         };
     }
 
-    /** Counts the records that this workload has written or read so far. */
-    long records(Load load, Contender.Client client) {
-        return pace == Pace.READ ? kafkas(client).recordsRead() : load.appended();
+    /** Counts the records that this workload has written so far, or read if it writes none. */
+    long records(Load load, Readers reading) {
+        return pace == Pace.READ ? reading.delivered() : load.appended();
     }
 
     private KafkaClient kafkas(Contender.Client client) {
@@ -75,6 +94,9 @@ record Workload(Pace pace, int partitions) {
 
     /** The first two cells of its rows. */
     String cells() {
-        return String.format(Locale.ROOT, "%,d | %s", partitions, pace.words);
+        String who = readers == 0
+                ? ""
+                : readers + (discards ? " discarding" : "") + (readers == 1 ? " reader " : " readers ");
+        return String.format(Locale.ROOT, "%,d | %s", partitions, who + pace.words);
     }
 }

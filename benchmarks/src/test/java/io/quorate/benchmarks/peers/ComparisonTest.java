@@ -9,6 +9,7 @@ import io.quorate.benchmarks.peers.Trial.Figures;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -38,14 +39,26 @@ class ComparisonTest {
     }
 
     @Test
+    @DisplayName("divides the first log by the last within each round")
+    void ratios() {
+        List<Map<String, Double>> first = List.of(Map.of("r", 10.0), Map.of("r", 40.0), Map.of("r", 90.0));
+        List<Map<String, Double>> last = List.of(Map.of("r", 10.0), Map.of("r", 80.0), Map.of("r", 30.0));
+
+        assertEquals(
+                List.of(
+                        "| 1 | 20 discarding readers following | r | 40 (10 to 90) | 30 (10 to 80) | 1.00 (0.50 to 3.00) |"),
+                PartitionComparison.rows(Workload.parse("fanout-discard:1x20"), List.of(first, last)));
+    }
+
+    @Test
     @DisplayName("has a row for each percentile, and shows no figure of a log that has failed")
     void percentiles() {
         double[] latencies = IntStream.range(0, 200).asDoubleStream().toArray();
 
         assertEquals(
                 List.of(
-                        "| 1,000 | 2,000 per second | p50, ms | 100.00 (100.00 to 100.00) | failed |",
-                        "| 1,000 | 2,000 per second | p99, ms | 198.00 (198.00 to 198.00) | failed |"),
+                        "| 1,000 | 2,000 per second | p50, ms | 100.00 (100.00 to 100.00) | failed | none |",
+                        "| 1,000 | 2,000 per second | p99, ms | 198.00 (198.00 to 198.00) | failed | none |"),
                 PartitionComparison.rows(
                         Workload.parse("steady:1000"), List.of(List.of(Workload.percentiles(latencies)), List.of())));
     }

@@ -3,12 +3,13 @@ package io.quorate.cli.bench;
 
 import io.quorate.cli.base.Durations;
 import io.quorate.cli.output.Json;
+import io.quorate.client.measure.ProcessorTimes;
+import io.quorate.client.measure.ProcessorTimes.ThreadTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalDouble;
 import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
 
@@ -19,7 +20,8 @@ import org.HdrHistogram.Histogram;
  * @param acknowledged      measured records, without those of the warm-up
  * @param acknowledgedInAll including those of the warm-up
  * @param failures          failed records by reason and outcome
- * @param serverCpuSeconds  of all nodes while measuring, if known
+ * @param delivery          empty without readers
+ * @param machine           the nodes and their disk while measuring, as far as known
  * @param rawDisk           the measurements of the disk alone, if requested
  */
 record BenchReport(
@@ -33,28 +35,44 @@ record BenchReport(
         long elapsedNanos,
         long longestPauseNanos,
         Histogram latencyMicros,
-        OptionalDouble serverCpuSeconds,
+        Optional<Delivery> delivery,
+        MachineWatch.Result machine,
         Optional<Verification.Result> verification,
         List<DiskBaseline.Result> rawDisk) {
+    private static final int LISTED_THREADS = 16;
 
     List<String> lines() {
         List<String> lines = new ArrayList<>();
-        lines.add("bench     " + topic + " · " + shape);
-        lines.add(String.format(
+        if (acknowledgedInAll + failed == 0
+                && delivery.filter(Delivery::fromStart).isPresent()) {
+            lines.add("bench     " + topic + " · nothing appended");
+        } else {
+            lines.addAll(linesOfAppends());
+        }
+        machine.longestFlushNanos()
+                .ifPresent(nanos ->
+                        lines.add("disk      longest flush of a file beside the nodes " + Durations.format(nanos)));
+        delivery.ifPresent(read -> lines.add(String.format(
                 Locale.ROOT,
-                "acked     %,d records in %s · %,.0f records/s · %.1f MB/s · failed %,d",
-                acknowledged,
-                Durations.format(elapsedNanos),
-                recordsPerSecond(),
-                megabytesPerSecond(),
-                failed));
-        failures.forEach((reason, count) -> lines.add(String.format(Locale.ROOT, "          %s: %,d", reason, count)));
-        lines.add("latency   p50 " + millis(50) + " · p90 " + millis(90) + " · p99 " + millis(99) + " · p99.9 "
-                + millis(99.9) + " · max " + millis(100) + " ms");
-        lines.add("pause     longest between two acknowledgements " + Durations.format(longestPauseNanos));
-        cpuPerMillion()
-                .ifPresent(seconds -> lines.add(String.format(
-                        Locale.ROOT, "servers   %.1f CPU seconds per million records, all nodes together", seconds)));
+                "delivered %,d records in %s · %,.0f records/s · %s",
+                read.records(),
+                Durations.format(read.elapsedNanos()),
+                read.recordsPerSecond(),
+                read.readers())));
+        cpu().ifPresent(used -> {
+            lines.add(String.format(
+                    Locale.ROOT,
+                    "servers   %.1f CPU seconds per million records, all nodes together",
+                    perMillion(used.seconds())));
+            used.threads().stream()
+                    .findFirst()
+                    .ifPresent(busiest -> lines.add(String.format(
+                            Locale.ROOT,
+                            "          of these %.2f in the busiest thread, %s · %.2f in Java's compilers",
+                            perMillion(busiest.seconds()),
+                            busiest.name(),
+                            perMillion(used.compilerSeconds()))));
+        });
         verification.ifPresent(found -> lines.add(String.format(
                 Locale.ROOT,
                 "verify    acked %,d · read %,d · lost %,d · duplicated %,d · reordered %,d · moved %,d · corrupted %,d%s%s",
@@ -74,6 +92,24 @@ record BenchReport(
                                 Locale.ROOT, " · overtaken (no fault without --keys) %,d", found.overtaken()))));
         rawDisk.forEach(disk -> lines.add("raw disk  " + disk.line()
                 + String.format(Locale.ROOT, " · the cluster reached %.0f %%", 100 * shareOf(disk))));
+        return lines;
+    }
+
+    private List<String> linesOfAppends() {
+        List<String> lines = new ArrayList<>();
+        lines.add("bench     " + topic + " · " + shape);
+        lines.add(String.format(
+                Locale.ROOT,
+                "acked     %,d records in %s · %,.0f records/s · %.1f MB/s · failed %,d",
+                acknowledged,
+                Durations.format(elapsedNanos),
+                recordsPerSecond(),
+                megabytesPerSecond(),
+                failed));
+        failures.forEach((reason, count) -> lines.add(String.format(Locale.ROOT, "          %s: %,d", reason, count)));
+        lines.add("latency   p50 " + millis(50) + " · p90 " + millis(90) + " · p99 " + millis(99) + " · p99.9 "
+                + millis(99.9) + " · max " + millis(100) + " ms");
+        lines.add("pause     longest between two acknowledgements " + Durations.format(longestPauseNanos));
         return lines;
     }
 
@@ -108,8 +144,27 @@ record BenchReport(
                         "max", percentile(100)),
                 "longestPauseMs",
                 longestPauseNanos / 1e6);
-        OptionalDouble cpu = cpuPerMillion();
-        object.put("serverCpuSecondsPerMillionRecords", cpu.isPresent() ? cpu.getAsDouble() : null);
+        machine.longestFlushNanos().ifPresent(nanos -> object.put("longestDiskFlushMs", nanos / 1e6));
+        delivery.ifPresent(read -> object.put(
+                "delivery",
+                Json.object(
+                        "readers", read.readers(),
+                        "records", read.records(),
+                        "elapsedMs", read.elapsedNanos() / 1e6,
+                        "recordsPerSecond", read.recordsPerSecond())));
+        object.put(
+                "serverCpuSecondsPerMillionRecords",
+                cpu().map(used -> perMillion(used.seconds())).orElse(null));
+        cpu().filter(used -> !used.threads().isEmpty()).ifPresent(used -> {
+            object.put("compilerCpuSecondsPerMillionRecords", perMillion(used.compilerSeconds()));
+            object.put(
+                    "busiestThreads",
+                    used.threads().stream()
+                            .filter(thread -> thread.seconds() > 0)
+                            .limit(LISTED_THREADS)
+                            .map(this::json)
+                            .toList());
+        });
         verification.ifPresent(found -> object.put(
                 "verification",
                 Json.object(
@@ -133,6 +188,10 @@ record BenchReport(
         return object;
     }
 
+    private Map<String, Object> json(ThreadTime thread) {
+        return Json.object("name", thread.name(), "cpuSecondsPerMillionRecords", perMillion(thread.seconds()));
+    }
+
     private double shareOf(DiskBaseline.Result disk) {
         return megabytesPerSecond() / disk.megabytesPerSecond();
     }
@@ -145,10 +204,17 @@ record BenchReport(
         return recordsPerSecond() * recordBytes / 1e6;
     }
 
-    private OptionalDouble cpuPerMillion() {
-        return serverCpuSeconds.isPresent() && acknowledged > 0
-                ? OptionalDouble.of(serverCpuSeconds.getAsDouble() * 1e6 / acknowledged)
-                : OptionalDouble.empty();
+    private Optional<ProcessorTimes.Used> cpu() {
+        return machine.cpu().filter(used -> servedRecords() > 0);
+    }
+
+    private double perMillion(double seconds) {
+        return seconds * 1e6 / servedRecords();
+    }
+
+    /** The records for which the nodes worked: those appended, or those delivered if nothing was appended meanwhile. */
+    private long servedRecords() {
+        return delivery.filter(Delivery::fromStart).map(Delivery::records).orElse(acknowledged);
     }
 
     private double percentile(double percentile) {

@@ -23,6 +23,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.measure.Readers;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -30,9 +31,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalDouble;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -125,6 +128,9 @@ public final class BenchVerb extends ClientVerb {
     @Mixin
     private final BatchOptions batches = new BatchOptions();
 
+    @Mixin
+    private final ReaderOptions readers = new ReaderOptions();
+
     @Option(
             names = "--verify",
             description = "Read everything back and count what is lost, duplicated, reordered, moved or corrupted.")
@@ -165,19 +171,31 @@ public final class BenchVerb extends ClientVerb {
         }
         PartitionTarget where = partition.applyTo(PartitionTarget.parseWithoutOffset(target));
         Load load = load();
+        readers.check();
         Bootstrap bootstrap = bootstrap();
         BenchRecord form = form();
         AckBook book = verify ? new AckBook() : null;
         Measurement measurement = new Measurement(book);
         BenchReport report;
-        try (QuorateClient client = connect()) {
+        Path devDirectory = context.workingDirectory().resolve(DevState.DEFAULT_DIRECTORY);
+        try (QuorateClient client = connect();
+                MachineWatch machine = new MachineWatch(devDirectory, bootstrap.addresses(), terminal()::error)) {
             TopicInfo topic = createIfMissing(client, where.topic());
+            readers.check(topic.name(), partitionsOf(topic, where));
             Map<Integer, Long> begin = verify ? tails(client, topic, where) : Map.of();
-            OptionalDouble cpu = run(client, where, load, form, measurement, bootstrap);
+            if (readers.isFromStart() && records > 0) {
+                append(client, topic, where, load, form, measurement, machine);
+            }
+            Run run = readers.isFromStart()
+                    ? readFromStart(client, topic, where, machine)
+                    : append(client, topic, where, load, form, measurement, machine);
             Optional<Verification.Result> verification =
                     book != null ? Optional.of(verify(client, topic, where, begin, form, book)) : Optional.empty();
             List<DiskBaseline.Result> disk = rawDisk == null ? List.of() : rawDisk(measurement, form);
-            report = report(where, topic, form, measurement, cpu, verification, disk);
+            report = report(where, topic, form, measurement, run, verification, disk);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new QuorateException("INTERRUPTED", "interrupted", false, QuorateException.Outcome.UNKNOWN, e);
         }
         if (output.isJson()) {
             terminal().println(Json.write(report.json()));
@@ -213,7 +231,8 @@ public final class BenchVerb extends ClientVerb {
         if (rawDisk != null) {
             BenchDiskVerb.checkChunk(rawChunkBytes, "--raw-chunk-bytes");
         }
-        return new Load(rate, inFlight, records, duration.toNanos(), warmup.toNanos(), keyed);
+        return new Load(
+                rate, inFlight, records, duration.toNanos(), readers.isFromStart() ? 0 : warmup.toNanos(), keyed);
     }
 
     private TopicInfo createIfMissing(QuorateClient client, String topic) {
@@ -229,33 +248,73 @@ public final class BenchVerb extends ClientVerb {
         }
     }
 
-    private OptionalDouble run(
+    /** The figures of the readers and of the machine. */
+    private record Run(Optional<Delivery> delivery, MachineWatch.Result machine) {}
+
+    private Run append(
             QuorateClient client,
+            TopicInfo topic,
             PartitionTarget where,
             Load load,
             BenchRecord form,
             Measurement measurement,
-            Bootstrap bootstrap) {
-        ServerCpu[] begin = new ServerCpu[1];
-        try (Progress progress = new Progress(terminal(), () -> measurement.progress(System.nanoTime()));
+            MachineWatch machine)
+            throws InterruptedException {
+        try (Readers following = readers.startFollowing(clientConfig(), topic.name(), partitionsOf(topic, where));
+                Progress progress = new Progress(terminal(), () -> measurement.progress(System.nanoTime()));
                 Producer producer = client.producer(where.topic(), batches.producerConfig(where))) {
-            load.run(producer, form, measurement, progress, () -> begin[0] = cpuNow(bootstrap));
+            load.run(
+                    producer,
+                    form,
+                    measurement,
+                    following,
+                    progress,
+                    readers.isFromStart() ? () -> {} : machine::start);
+            Delivery delivery = new Delivery(
+                    readers.describe(),
+                    false,
+                    following.count() * measurement.measured(),
+                    measurement.nanosSinceWarmUp(System.nanoTime()));
+            return new Run(following.count() == 0 ? Optional.empty() : Optional.of(delivery), machine.stop());
         }
-        return begin[0] == null ? OptionalDouble.empty() : cpuNow(bootstrap).secondsSince(begin[0]);
     }
 
-    private ServerCpu cpuNow(Bootstrap bootstrap) {
-        Path devDirectory = context.workingDirectory().resolve(DevState.DEFAULT_DIRECTORY);
-        return ServerCpu.now(DevState.readIfPresent(devDirectory), bootstrap.addresses());
+    private Run readFromStart(QuorateClient client, TopicInfo topic, PartitionTarget where, MachineWatch machine)
+            throws InterruptedException {
+        Set<Integer> partitions = partitionsOf(topic, where);
+        if (partitions.stream()
+                .map(number -> client.admin().tail(topic.name(), number))
+                .allMatch(tail -> tail.lowWatermark() == tail.highWatermark())) {
+            throw CliException.usage(topic.name() + " has no records to read", "append some first: --records 200000");
+        }
+        try (Readers reading = readers.startFromStart(clientConfig(), topic.name(), partitions)) {
+            reading.awaitEach(1);
+            TimeUnit.NANOSECONDS.sleep(warmup.toNanos());
+            machine.start();
+            long start = System.nanoTime();
+            long before = reading.delivered();
+            TimeUnit.NANOSECONDS.sleep(duration.toNanos());
+            Delivery delivery =
+                    new Delivery(readers.describe(), true, reading.delivered() - before, System.nanoTime() - start);
+            return new Run(Optional.of(delivery), machine.stop());
+        }
+    }
+
+    /** The partitions to which the run may append. */
+    private static Set<Integer> partitionsOf(TopicInfo topic, PartitionTarget where) {
+        if (where.partition().isPresent()) {
+            return Set.of(where.partition().getAsInt());
+        }
+        Set<Integer> all = new TreeSet<>();
+        topic.partitions().forEach(partition -> all.add(partition.partition()));
+        return all;
     }
 
     /** The next offset of each partition to which the run may append. */
     private static Map<Integer, Long> tails(QuorateClient client, TopicInfo topic, PartitionTarget where) {
         Map<Integer, Long> tails = new TreeMap<>();
-        for (int i = 0; i < topic.partitions().size(); i++) {
-            if (where.partition().isEmpty() || where.partition().getAsInt() == i) {
-                tails.put(i, client.admin().tail(topic.name(), i).highWatermark());
-            }
+        for (int number : partitionsOf(topic, where)) {
+            tails.put(number, client.admin().tail(topic.name(), number).highWatermark());
         }
         return tails;
     }
@@ -292,7 +351,7 @@ public final class BenchVerb extends ClientVerb {
             TopicInfo topic,
             BenchRecord form,
             Measurement measurement,
-            OptionalDouble cpu,
+            Run run,
             Optional<Verification.Result> verification,
             List<DiskBaseline.Result> disk) {
         String spread = where.partition().isPresent()
@@ -314,7 +373,8 @@ public final class BenchVerb extends ClientVerb {
                 measurement.elapsedNanos(),
                 measurement.longestPauseNanos(),
                 measurement.latencyMicros(),
-                cpu,
+                run.delivery(),
+                run.machine(),
                 verification,
                 disk);
     }

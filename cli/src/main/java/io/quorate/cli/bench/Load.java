@@ -7,6 +7,7 @@ import io.quorate.cli.base.Progress;
 import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.QuorateException;
+import io.quorate.client.measure.Readers;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -18,6 +19,9 @@ import java.util.concurrent.locks.LockSupport;
  * <p>Closed loop: at any time, {@code inFlight} records are unacknowledged. A record is due when it is sent. Open loop:
  * record i is due {@code i / rate} seconds after the start, no matter how slow the cluster is.
  *
+ * <p>The closed loop also stays at most {@code inFlight} records ahead of the slowest reader. Otherwise the readers
+ * would fall behind, and the run would measure reads from the disk.
+ *
  * @param rate     records per second; 0: closed loop
  * @param inFlight of the closed loop
  * @param records  number of measured records, without those of the warm-up; 0: no limit
@@ -28,11 +32,18 @@ record Load(double rate, int inFlight, long records, long runNanos, long warmupN
     private static final long PROGRESS_NANOS = 50_000_000L;
 
     /**
-     * Returns when everything is acknowledged or has failed.
+     * Returns when everything is acknowledged and delivered to the readers, or has failed.
      *
      * @param onMeasure runs when the warm-up is over
      */
-    void run(Producer producer, BenchRecord form, Measurement measurement, Progress progress, Runnable onMeasure) {
+    void run(
+            Producer producer,
+            BenchRecord form,
+            Measurement measurement,
+            Readers readers,
+            Progress progress,
+            Runnable onMeasure)
+            throws InterruptedException {
         // The open loop takes no slots and only releases them: its queue are the records in flight, which the producer
         // bounds.
         Semaphore slots = new Semaphore(rate > 0 ? 0 : inFlight);
@@ -42,6 +53,9 @@ record Load(double rate, int inFlight, long records, long runNanos, long warmupN
         boolean warm = false;
         long measuredRecords = 0;
         for (long sequence = 0; ; sequence++) {
+            if (rate <= 0 && readers.count() > 0) {
+                readers.awaitEach(sequence + 1 - inFlight - measurement.failed());
+            }
             long due = awaitTurn(sequence, start, slots, progress);
             if (!warm && due - measureStart >= 0) {
                 warm = true;
@@ -57,6 +71,7 @@ record Load(double rate, int inFlight, long records, long runNanos, long warmupN
             }
         }
         producer.flush();
+        readers.awaitEach(measurement.acknowledged());
     }
 
     private void send(
@@ -82,18 +97,13 @@ record Load(double rate, int inFlight, long records, long runNanos, long warmupN
     }
 
     /** Waits until the record may be sent, and returns the time at which it was due. */
-    private long awaitTurn(long sequence, long start, Semaphore slots, Progress progress) {
+    private long awaitTurn(long sequence, long start, Semaphore slots, Progress progress) throws InterruptedException {
         progress.tick();
-        try {
-            if (rate <= 0) {
-                while (!slots.tryAcquire(PROGRESS_NANOS, TimeUnit.NANOSECONDS)) {
-                    progress.tick();
-                }
-                return System.nanoTime();
+        if (rate <= 0) {
+            while (!slots.tryAcquire(PROGRESS_NANOS, TimeUnit.NANOSECONDS)) {
+                progress.tick();
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new QuorateException("INTERRUPTED", "interrupted", false, QuorateException.Outcome.UNKNOWN, e);
+            return System.nanoTime();
         }
         long due = start + (long) (sequence * 1e9 / rate);
         long wait = due - System.nanoTime();

@@ -93,6 +93,10 @@ final class Measurement {
         return lastAckNanos - measureFromNanos;
     }
 
+    synchronized long nanosSinceWarmUp(long nowNanos) {
+        return nowNanos - measureFromNanos;
+    }
+
     synchronized long longestPauseNanos() {
         return longestPauseNanos;
     }
