@@ -16,6 +16,8 @@ x-node: &node
       BASE_IMAGE: ${BASE_IMAGE:-eclipse-temurin:17-jre}
   restart: unless-stopped
   stop_grace_period: 60s
+  # Heap, direct memory and budgets follow from this limit.
+  mem_limit: ${NODE_MEMORY:-1280m}
   networks: [quorate]
   read_only: true
   # Netty unpacks its native transport there, and Docker mounts it without the right to execute unless told.

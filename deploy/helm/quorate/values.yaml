@@ -18,7 +18,7 @@ tolerations: []
 priorityClassName: ""
 podAnnotations: {}
 
-# Request and limit of a pod, at least 1280Mi. Of all that exceeds 512Mi, one half is heap and the other is direct memory.
+# Request and limit of a pod, at least 1280Mi. Heap, direct memory and budgets follow from it.
 memory: 1280Mi
 # Only a request: a limit would throttle the node, and cause elections.
 cpu: 1

@@ -60,7 +60,6 @@ resources:
 
 {{/* The variables of a node. They need ID before them. A change restarts the pods, so none depends on the number of nodes. */}}
 {{- define "quorate.environment" -}}
-{{- $half := div (sub (include "quorate.memoryMi" .) 512) 2 -}}
 - {name: QUORATE_CLUSTER_ID, value: {{ quote .Release.Name }}}
 - {name: QUORATE_NODE_ID, value: $(ID)}
 # The root of a volume is open to the group, and has lost+found.
@@ -71,8 +70,6 @@ resources:
 - {name: QUORATE_HTTP_LISTEN, value: "0.0.0.0:7600"}
 - {name: QUORATE_HTTP_ALLOWED_HOSTS, value: {{ include "quorate.sharedHosts" . | quote }}}
 - {name: QUORATE_KAFKA_LISTEN, value: "0.0.0.0:9092"}
-- {name: QUORATE_HEAP, value: {{ $half }}m}
-- {name: QUORATE_DIRECT_MEMORY, value: {{ $half }}m}
 - {name: QUORATE_LOG_FORMAT, value: {{ .Values.logFormat }}}
 - {name: QUORATE_JAVA_OPTS, value: {{ .Values.javaOptions | default "" | replace "$" "$$" | quote }}}
 {{- if ne .Values.tls.source "none" }}

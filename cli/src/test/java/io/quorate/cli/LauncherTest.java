@@ -50,7 +50,12 @@ class LauncherTest {
         Files.createFile(home.resolve("lib/quorate-cli.jar"));
         Files.createDirectories(home.resolve("jdk/bin"));
         Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"17.0.1\"\n");
-        launcher = Files.copy(LAUNCHER, home.resolve("bin/quorate"));
+        // The copy sees the machine that a test describes.
+        launcher = Files.writeString(
+                home.resolve("bin/quorate"),
+                Files.readString(LAUNCHER).replace("/proc/", home + "/proc/").replace("/sys/", home + "/sys/"));
+        write("proc/meminfo", "MemTotal:       67108864 kB");
+        executable(write("tools/nproc", "#!/bin/sh\necho \"${CORES:-2}\""));
         executable(Files.writeString(home.resolve("jdk/bin/java"), STAND_IN));
     }
 
@@ -79,6 +84,152 @@ class LauncherTest {
         assertEquals(
                 "error[CONFIG]: QUORATE_HEAP is \"" + text + "\", which is not a size",
                 ran.lines().get(0));
+    }
+
+    @ParameterizedTest(name = "{0} on {1} cores")
+    @CsvSource({
+        "'',64,384m,Serial",
+        "960MiB,64,384m,Serial",
+        "2GiB,64,512m,Serial",
+        "08GiB,3,2048m,Serial",
+        "4294967296,4,1024m,G1",
+        "1TiB,64,8192m,G1"
+    })
+    @DisplayName("derives heap, direct memory and collector of a server from QUORATE_MEMORY and the cores")
+    void memory(String memory, String cores, String heap, String collector) throws Exception {
+        assertChosen(Map.of("QUORATE_MEMORY", memory, "CORES", cores), heap, heap, collector);
+    }
+
+    @ParameterizedTest(name = "{0}: {2} in {1}")
+    @CsvSource({
+        "0::/,memory.max,8589934592,2048m",
+        "0::/,memory.max,max,384m",
+        "0::/system.slice/quorate.service,system.slice/quorate.service/memory.max,4294967296,1024m",
+        "0::/shared/node,shared/node/../memory.max,8589934592,384m",
+        "4:memory:/docker/1f,memory/memory.limit_in_bytes,8589934592,2048m",
+        "4:memory:/node,memory/node/memory.limit_in_bytes,4294967296,1024m",
+        "4:memory:/,memory/memory.limit_in_bytes,9223372036854771712,384m"
+    })
+    @DisplayName("takes a quarter of the limit of its own control group, in both versions")
+    void containerLimit(String membership, String file, String limit, String heap) throws Exception {
+        write("proc/self/cgroup", "9:name=systemd:/other\n" + membership);
+        Files.createDirectories(home.resolve("sys/fs/cgroup/shared/node"));
+        write("sys/fs/cgroup/" + file, limit);
+
+        assertChosen(Map.of(), heap, heap, "Serial");
+    }
+
+    @Test
+    @DisplayName("counts no more memory than the machine has, and no more cores than the container's quota")
+    void machineAndQuota() throws Exception {
+        limitContainer(64L << 30);
+        write("proc/meminfo", "MemTotal:       8388608 kB");
+        Map<String, String> large = Map.of("CORES", "64");
+
+        write("sys/fs/cgroup/cpu.max", "max 100000");
+        assertChosen(large, "2048m", "2048m", "G1");
+        write("sys/fs/cgroup/cpu.max", "300000 100000");
+        assertChosen(large, "2048m", "2048m", "Serial");
+        write("sys/fs/cgroup/cpu.max", "310000 100000");
+        assertChosen(large, "2048m", "2048m", "G1");
+
+        write("proc/self/cgroup", "4:memory:/docker/1f\n3:cpuset:/\n2:cpu,cpuacct:/docker/1f");
+        write("sys/fs/cgroup/memory/memory.limit_in_bytes", String.valueOf(8L << 30));
+        write("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000");
+        write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1");
+        assertChosen(large, "2048m", "2048m", "G1");
+        write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "200000");
+        assertChosen(large, "2048m", "2048m", "Serial");
+    }
+
+    @ParameterizedTest(name = "{0}={1}")
+    @CsvSource({
+        "QUORATE_MEMORY,4GiB,1024m,1024m,G1",
+        "QUORATE_HEAP,384m,384m,384m,Serial",
+        "QUORATE_DIRECT_MEMORY,1GiB,2048m,1g,G1",
+        "QUORATE_JAVA_OPTS,-Xmx3G,3g,3g,G1",
+        "QUORATE_JAVA_OPTS,-XX:MaxDirectMemorySize=1g -XX:ActiveProcessorCount=2,2048m,1g,Serial",
+        "QUORATE_JAVA_OPTS,-XX:+UseZGC,2048m,2048m,Z",
+        "QUORATE_JAVA_OPTS,-XX:-UseSerialGC -XX:+UseParallelGC,2048m,2048m,Parallel"
+    })
+    @DisplayName("lets a user's setting win over the container's limit")
+    void ownSetting(String variable, String value, String heap, String direct, String collector) throws Exception {
+        limitContainer(8L << 30);
+
+        assertChosen(Map.of(variable, value, "CORES", "8"), heap, direct, collector);
+    }
+
+    @Test
+    @DisplayName("adds no collector to one that Java takes from its own variables")
+    void collectorOfJava() throws Exception {
+        limitContainer(8L << 30);
+
+        List<String> options = run(Map.of("JAVA_TOOL_OPTIONS", "-XX:+UseSerialGC", "CORES", "8"), "server")
+                .lines();
+
+        assertEquals("Serial", last(options, "-Dquorate.memory.collector="));
+        assertFalse(options.contains("-XX:+UseG1GC"), options::toString);
+    }
+
+    @Test
+    @DisplayName("refuses a QUORATE_MEMORY that is too small, no size, or beyond the container's limit")
+    void badMemory() throws Exception {
+        String huge = "9".repeat(20);
+        assertRefused(Map.of("QUORATE_MEMORY", "959MiB"), "QUORATE_MEMORY is 959MiB, but a node needs 960MiB");
+        assertRefused(Map.of("QUORATE_MEMORY", "half"), "QUORATE_MEMORY is \"half\", which is not a size");
+        assertRefused(Map.of("QUORATE_MEMORY", huge), "QUORATE_MEMORY is \"" + huge + "\", which is not a size");
+        limitContainer(1 << 30);
+        assertRefused(
+                Map.of("QUORATE_MEMORY", "2GiB"), "QUORATE_MEMORY is 2048MiB, but the container's limit is 1024MiB");
+    }
+
+    @Test
+    @DisplayName("starts a server in a container that is too small, and tells it the limit")
+    void smallContainer() throws Exception {
+        limitContainer(512 << 20);
+
+        assertChosen(Map.of(), "384m", "384m", "Serial");
+        assertEquals("512m", last(run(Map.of(), "server").lines(), "-Dquorate.memory.total="));
+    }
+
+    private void assertChosen(Map<String, String> environment, String heap, String direct, String collector)
+            throws Exception {
+        List<String> options = run(environment, "server").lines();
+
+        assertEquals(heap, last(options, "-Xmx"));
+        assertEquals(heap, last(options, "-Dquorate.memory.heap="));
+        assertEquals(direct, last(options, "-XX:MaxDirectMemorySize="));
+        assertEquals(direct, last(options, "-Dquorate.memory.direct="));
+        assertEquals(collector, last(options, "-Dquorate.memory.collector="));
+        assertEquals(
+                List.of("-XX:+Use" + collector + "GC"),
+                options.stream().filter(option -> option.startsWith("-XX:+Use")).toList());
+    }
+
+    /** Java takes the last value of an option. */
+    private static String last(List<String> options, String prefix) {
+        return options.stream()
+                .filter(option -> option.startsWith(prefix))
+                .reduce((earlier, later) -> later)
+                .orElseThrow(() -> new AssertionError("no " + prefix + " in " + options))
+                .substring(prefix.length());
+    }
+
+    private void assertRefused(Map<String, String> environment, String message) throws Exception {
+        Ran ran = run(environment, "server");
+
+        assertEquals("error[CONFIG]: " + message, ran.lines().get(0));
+        assertEquals(2, ran.exitCode());
+    }
+
+    private void limitContainer(long bytes) throws IOException {
+        write("proc/self/cgroup", "0::/");
+        write("sys/fs/cgroup/memory.max", String.valueOf(bytes));
+    }
+
+    private Path write(String file, String text) throws IOException {
+        Files.createDirectories(home.resolve(file).getParent());
+        return Files.writeString(home.resolve(file), text + "\n");
     }
 
     @ParameterizedTest(name = "LC_ALL={0} LANG={1} becomes LC_ALL={2}")
@@ -208,7 +359,8 @@ class LauncherTest {
         builder.environment().keySet().removeIf(name -> name.startsWith("LC_") || name.equals("LANG"));
         // Keeps the cache of the user who runs the tests unchanged.
         builder.environment().put("XDG_CACHE_HOME", home.resolve("none").toString());
-        builder.environment().remove("QUORATE_CDS");
+        builder.environment().keySet().removeIf(name -> name.startsWith("QUORATE_"));
+        builder.environment().put("PATH", home.resolve("tools") + ":" + System.getenv("PATH"));
         builder.environment().putAll(environment);
         builder.environment().put("JAVA_HOME", home.resolve("jdk").toString());
         Process process = builder.start();

@@ -141,12 +141,13 @@ class ChartTest {
     }
 
     @Test
-    @DisplayName("gives the node half of the memory beyond 512 MiB as heap, and writes large numbers in full")
+    @DisplayName("gives the node only a limit of memory, and writes large numbers in full")
     void memoryAndSettings() {
         String pod = pod("memory=2.5Gi' --set-json 'settings={\"log\": {\"segment_bytes\": 67108864}}")
                 .toString();
 
-        assertTrue(pod.contains("{\"name\":\"QUORATE_HEAP\",\"value\":\"1024m\"}"), pod);
+        assertTrue(pod.contains("\"limits\":{\"memory\":\"2.5Gi\"}"), pod);
+        assertFalse(pod.contains("QUORATE_HEAP"), pod);
         assertTrue(pod.contains("--set=log.segment_bytes=67108864"), pod);
         assertFalse(pod.contains("1280Mi"), pod);
     }

@@ -74,6 +74,8 @@ final class QuorateProcess {
         command.addAll(List.of(arguments));
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().keySet().removeIf(name -> name.startsWith("QUORATE_"));
+        // Otherwise each node would take its share of the container in which the tests run.
+        builder.environment().put("QUORATE_MEMORY", "1GiB");
         builder.environment().putAll(environment);
         builder.redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
         builder.redirectOutput(ProcessBuilder.Redirect.appendTo(out.toFile()));

@@ -32,6 +32,9 @@ record QuorateContender(Path launcher, int basePort, List<String> settings) impl
     @Override
     public List<String> prepare(int node, Path directory) {
         Stream<String> usual = Stream.of(
+                // The nodes share this machine, so none may size itself for a container's limit.
+                "env",
+                "QUORATE_MEMORY=" + System.getenv().getOrDefault("QUORATE_MEMORY", "1GiB"),
                 launcher.toString(),
                 "server",
                 "--set=cluster.id=comparison",

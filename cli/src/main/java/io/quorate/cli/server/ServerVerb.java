@@ -11,6 +11,7 @@ import io.quorate.logstore.StorageException;
 import io.quorate.node.config.ConfigException;
 import io.quorate.node.config.NodeConfig;
 import io.quorate.node.config.NodeConfigLoader;
+import io.quorate.node.config.NodeMemory;
 import io.quorate.node.server.ConfiguredFiles;
 import io.quorate.node.server.QuorateServer;
 import io.quorate.node.server.ServerOptions;
@@ -24,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -80,18 +82,22 @@ public final class ServerVerb extends Verb {
     public Integer call() {
         Optional<Path> config = Optional.ofNullable(file).map(context.workingDirectory()::resolve);
         LogFormat format = logFormat();
+        Optional<NodeMemory> memory = NodeMemory.of(System.getProperties());
         try {
             if (showConfig) {
                 terminal()
-                        .println(NodeConfigLoader.effective(config, context.environment(), overrides)
+                        .println(NodeConfigLoader.effective(config, context.environment(), overrides, memory)
                                 .render()
                                 .stripTrailing());
             }
-            NodeConfig checked = NodeConfigLoader.load(config, context.environment(), overrides);
+            NodeConfig checked = NodeConfigLoader.load(config, context.environment(), overrides, memory);
             if (showConfig || check) {
                 terminal().flush();
+                memory.flatMap(NodeMemory::warning)
+                        .ifPresent(warning -> terminal().error("warning: " + warning));
                 warningsAboutFiles(checked).forEach(warning -> terminal().error("warning: " + warning));
             } else {
+                memory.ifPresent(given -> log(given, checked));
                 run(checked, format);
             }
             return ExitCode.OK;
@@ -103,6 +109,16 @@ public final class ServerVerb extends Verb {
                     "docs/reference/configuration.md has every key; --show-config shows where values come from",
                     e);
         }
+    }
+
+    private static void log(NodeMemory memory, NodeConfig config) {
+        Logger log = LoggerFactory.getLogger(ServerVerb.class);
+        log.info(
+                "node {} has {}; collector {}",
+                config.nodeId().value(),
+                memory.describe(config),
+                System.getProperty("quorate.memory.collector"));
+        memory.warning().ifPresent(log::warn);
     }
 
     private LogFormat logFormat() {

@@ -37,6 +37,9 @@ public final class ConfigKeys {
     private static final long MIB = 1L << 20;
     private static final long GIB = 1L << 30;
 
+    /** See {@link NodeMemory}. */
+    private static final String GROWS = " The default [grows with the memory](../guides/operations.md#memory).";
+
     static final ConfigKey<String> CLUSTER_ID =
             required("cluster.id", name(), "Name of the cluster. A data directory belongs to one cluster for ever.");
     static final ConfigKey<SortedMap<NodeId, HostPort>> CLUSTER_NODES = required(
@@ -189,7 +192,7 @@ public final class ConfigKeys {
             bytes(64 * KIB, 16 * GIB),
             64 * MIB,
             "Appends that the whole node may have under way; more are refused as OVERLOADED. At least"
-                    + " `limits.max_batch_bytes`.");
+                    + " `limits.max_batch_bytes`." + GROWS);
 
     static final ConfigKey<Long> MAX_TAIL_BYTES = withDefault(
             "limits.max_tail_bytes",
@@ -197,14 +200,14 @@ public final class ConfigKeys {
             NodeSettings.DEFAULT_MAX_TAIL_BYTES,
             "Memory for the newest applied records of all partitions together. Idle partitions give up"
                     + " theirs first. Those without a recent reader or a lagging follower share a sixteenth of it, or"
-                    + " 4MiB if that is more. `raft.tail_bytes` limits each partition.");
+                    + " 4MiB if that is more. `raft.tail_bytes` limits each partition." + GROWS);
 
     static final ConfigKey<Long> MAX_UNREAD_BYTES = withDefault(
             "limits.max_unread_bytes",
             bytes(MIB, 16 * GIB),
             NodeSettings.DEFAULT_MAX_UNREAD_BYTES,
             "Off-heap memory for responses that clients have not read yet. When it is full, reads take"
-                    + " turns, and stalled reads end as OVERLOADED. At least `limits.max_batch_bytes`.");
+                    + " turns, and stalled reads end as OVERLOADED. At least `limits.max_batch_bytes`." + GROWS);
 
     static final ConfigKey<Integer> MAX_CONNECTIONS = withDefault(
             "limits.max_connections",

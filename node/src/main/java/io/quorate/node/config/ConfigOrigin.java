@@ -6,7 +6,7 @@ import java.util.Objects;
 /**
  * The source of a configuration value.
  *
- * @param detail the name of the file or the environment variable; empty for other kinds
+ * @param detail the name of the file or the environment variable, or what a default depends on; otherwise empty
  */
 public record ConfigOrigin(Kind kind, String detail) {
     /** The sources; a later one overrides an earlier one. */
@@ -18,6 +18,9 @@ public record ConfigOrigin(Kind kind, String detail) {
     }
 
     public static final ConfigOrigin DEFAULT = new ConfigOrigin(Kind.DEFAULT, "");
+    /** A default that has grown with the node's memory. */
+    static final ConfigOrigin MEMORY = new ConfigOrigin(Kind.DEFAULT, "for this memory");
+
     public static final ConfigOrigin FLAG = new ConfigOrigin(Kind.FLAG, "");
 
     public ConfigOrigin {
@@ -36,7 +39,7 @@ public record ConfigOrigin(Kind kind, String detail) {
     @Override
     public String toString() {
         return switch (kind) {
-            case DEFAULT -> "default";
+            case DEFAULT -> detail.isEmpty() ? "default" : "default " + detail;
             case FILE -> "file " + detail;
             case ENVIRONMENT -> "environment variable " + detail;
             case FLAG -> "flag --set";

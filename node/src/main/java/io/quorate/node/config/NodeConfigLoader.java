@@ -35,13 +35,26 @@ public final class NodeConfigLoader {
         return NodeConfig.of(effective(file, environment, overrides));
     }
 
+    /** Like {@link #load(Optional, Map, List)}, for a node whose budgets follow its memory. */
+    public static NodeConfig load(
+            Optional<Path> file, Map<String, String> environment, List<String> overrides, Optional<NodeMemory> memory) {
+        return NodeConfig.of(effective(file, environment, overrides, memory));
+    }
+
     /** Like {@link #load}, but checks each value only by itself. Used to show where values come from. */
     public static EffectiveConfig effective(
             Optional<Path> file, Map<String, String> environment, List<String> overrides) {
+        return effective(file, environment, overrides, Optional.empty());
+    }
+
+    /** Like {@link #effective(Optional, Map, List)}, for a node whose budgets follow its memory. */
+    public static EffectiveConfig effective(
+            Optional<Path> file, Map<String, String> environment, List<String> overrides, Optional<NodeMemory> memory) {
         NodeConfigLoader loader = new NodeConfigLoader();
         file.ifPresent(loader::readFile);
         loader.readEnvironment(new TreeMap<>(environment));
         overrides.forEach(loader::readOverride);
+        memory.ifPresent(given -> given.defaults().forEach(loader.settings::putIfAbsent));
         return loader.finish();
     }
 

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.config;
+
+import io.quorate.node.text.ByteSize;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+
+/**
+ * The memory that {@code bin/quorate} has given to a node, and the defaults of the budgets that follow from it. A node
+ * that shares its JVM has no such memory, and keeps the plain defaults.
+ *
+ * <p>The plain defaults fit into 384 MiB of heap and as much direct memory. Budgets grow in proportion, and never shrink.
+ *
+ * @param totalBytes  {@code QUORATE_MEMORY} or the container's limit; 0 if there is neither
+ * @param heapBytes   the largest heap
+ * @param directBytes the limit of the buffers outside the heap
+ * @param reason      why the sizes are these, in words for the log
+ */
+public record NodeMemory(long totalBytes, long heapBytes, long directBytes, String reason) {
+    private static final long MIB = 1 << 20;
+    private static final long PLAIN_HEAP_BYTES = 384 * MIB;
+
+    /** Classes, compiled code, stacks and the collector's tables. */
+    private static final long JVM_BYTES = 192 * MIB;
+
+    /** Longer queues would only add latency, and must fit into the default of {@code disk.critical_free_bytes}. */
+    private static final long MAX_INFLIGHT_BYTES = 192 * MIB;
+
+    /** The budgets of a heap of 8 GiB. They grow no further. */
+    private static final long MAX_SHARE_BYTES = 8192 * MIB;
+
+    /** Empty if {@code bin/quorate} has not started this JVM as a server. */
+    public static Optional<NodeMemory> of(Properties system) {
+        return Optional.ofNullable(system.getProperty("quorate.memory.heap"))
+                .map(heap -> new NodeMemory(
+                        ByteSize.parse(system.getProperty("quorate.memory.total", "0")),
+                        ByteSize.parse(heap),
+                        ByteSize.parse(system.getProperty("quorate.memory.direct", heap)),
+                        system.getProperty("quorate.memory.reason", "")));
+    }
+
+    /** Returns the defaults of the budgets, by key name. Empty if they are the plain ones. */
+    Map<String, EffectiveConfig.Setting> defaults() {
+        // An operator who sets a heap above the quarter wants it for something else, such as partitions.
+        long share = Math.min(Math.min(totalBytes / 4, MAX_SHARE_BYTES), Math.min(heapBytes, directBytes));
+        if (share <= PLAIN_HEAP_BYTES || neededBytes() > totalBytes) {
+            return Map.of();
+        }
+        return Map.ofEntries(
+                grown(ConfigKeys.MAX_INFLIGHT_BYTES, share, MAX_INFLIGHT_BYTES),
+                grown(ConfigKeys.MAX_TAIL_BYTES, share, share),
+                grown(ConfigKeys.MAX_UNREAD_BYTES, share, share));
+    }
+
+    private static Map.Entry<String, EffectiveConfig.Setting> grown(ConfigKey<Long> key, long share, long maxBytes) {
+        long plain = key.defaultValue().orElseThrow();
+        long bytes = Math.min(maxBytes, share / MIB * plain / PLAIN_HEAP_BYTES * MIB);
+        return Map.entry(
+                key.name(), new EffectiveConfig.Setting(bytes, key.type().format(bytes), ConfigOrigin.MEMORY));
+    }
+
+    private long neededBytes() {
+        return heapBytes + directBytes + JVM_BYTES;
+    }
+
+    /** A warning if the node may grow beyond its memory. It starts anyway, because a light load needs much less. */
+    public Optional<String> warning() {
+        if (totalBytes == 0 || neededBytes() <= totalBytes) {
+            return Optional.empty();
+        }
+        return Optional.of("under load this node may take " + ByteSize.format(neededBytes()) + ", but it has "
+                + ByteSize.format(totalBytes) + " (" + reason + "); give it more memory"
+                + (heapBytes > PLAIN_HEAP_BYTES || directBytes > PLAIN_HEAP_BYTES
+                        ? ", or less heap and direct memory"
+                        : ""));
+    }
+
+    /** Says in one line what the node has and why. */
+    public String describe(NodeConfig config) {
+        return ByteSize.format(heapBytes) + " of heap and " + ByteSize.format(directBytes) + " of direct memory ("
+                + reason + "): "
+                + ByteSize.format(config.settings().maxInflightBytes()) + " for appends, "
+                + ByteSize.format(config.settings().maxTailBytes()) + " for recent records, "
+                + ByteSize.format(config.maxUnreadBytes()) + " for unread responses";
+    }
+}

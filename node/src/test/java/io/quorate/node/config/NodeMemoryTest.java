@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@DisplayName("The budgets of a node")
+class NodeMemoryTest {
+    @ParameterizedTest(name = "{0} with {1} of heap and {2} of direct memory")
+    @CsvSource({
+        "1g,384m,384m,64 64 128",
+        "2g,512m,512m,85 85 170",
+        "4g,1g,1g,170 170 341",
+        "8g,2g,2g,192 341 682",
+        "32g,8g,8g,192 1365 2730",
+        "1t,100g,100g,192 1365 2730"
+    })
+    @DisplayName("grow with its memory")
+    void grow(String total, String heap, String direct, String mebibytes) {
+        assertEquals(mebibytes, budgets(load(memory(total, heap, direct))));
+    }
+
+    @ParameterizedTest(name = "{0} with {1} of heap and {2} of direct memory")
+    @CsvSource({
+        "0,2g,2g,64 64 128",
+        "8g,256m,256m,64 64 128",
+        "8g,768m,2g,128 128 256",
+        "8g,2g,768m,128 128 256",
+        "8g,3g,3g,192 341 682",
+        "8g,6g,6g,64 64 128"
+    })
+    @DisplayName("fit a heap and a direct memory that an operator has set, and do not grow because of them")
+    void ownSizes(String total, String heap, String direct, String mebibytes) {
+        assertEquals(mebibytes, budgets(load(memory(total, heap, direct))));
+    }
+
+    @Test
+    @DisplayName("are as an operator has set them, even to the plain default")
+    void set() {
+        assertEquals("192 64 682", budgets(load(memory("8g", "2g", "2g"), "limits.max_tail_bytes=64MiB")));
+    }
+
+    @Test
+    @DisplayName("come with a warning if heap, direct memory and the JVM exceed the memory")
+    void warning() {
+        assertEquals(Optional.empty(), memory("960m", "384m", "384m").flatMap(NodeMemory::warning));
+        assertEquals(Optional.empty(), memory("0", "8g", "8g").flatMap(NodeMemory::warning));
+        assertEquals(
+                Optional.of("under load this node may take 960MiB, but it has 512MiB (a test); give it more memory"),
+                memory("512m", "384m", "384m").flatMap(NodeMemory::warning));
+        assertEquals(
+                Optional.of("under load this node may take 4288MiB, but it has 4GiB (a test); give it more memory, or"
+                        + " less heap and direct memory"),
+                memory("4g", "2g", "2g").flatMap(NodeMemory::warning));
+    }
+
+    @Test
+    @DisplayName("keep their plain defaults in a JVM that the launcher has not started")
+    void embedded() {
+        assertEquals("64 64 128", budgets(load(NodeMemory.of(new Properties()))));
+    }
+
+    @Test
+    @DisplayName("are shown with their origin, and described with the memory")
+    void shown() {
+        NodeMemory memory = memory("8g", "2g", "2g").orElseThrow();
+        NodeConfig config = load(Optional.of(memory));
+
+        assertEquals(
+                "limits.max_tail_bytes = 341MiB (default for this memory)",
+                config.configuration().orElseThrow().describe(ConfigKeys.MAX_TAIL_BYTES));
+        assertEquals(
+                "2GiB of heap and 2GiB of direct memory (a test): 192MiB for appends,"
+                        + " 341MiB for recent records, 682MiB for unread responses",
+                memory.describe(config));
+    }
+
+    private static Optional<NodeMemory> memory(String total, String heap, String direct) {
+        Properties system = new Properties();
+        system.setProperty("quorate.memory.total", total);
+        system.setProperty("quorate.memory.reason", "a test");
+        system.setProperty("quorate.memory.heap", heap);
+        system.setProperty("quorate.memory.direct", direct);
+        return NodeMemory.of(system);
+    }
+
+    private static NodeConfig load(Optional<NodeMemory> memory, String... settings) {
+        List<String> all =
+                new ArrayList<>(List.of("cluster.id=test", "cluster.nodes=1@a:7500", "node.id=1", "data.dir=data"));
+        all.addAll(List.of(settings));
+        return NodeConfigLoader.load(Optional.empty(), Map.of(), all, memory);
+    }
+
+    /** Appends, tails and unread responses, in MiB. */
+    private static String budgets(NodeConfig config) {
+        return (config.settings().maxInflightBytes() >> 20) + " "
+                + (config.settings().maxTailBytes() >> 20) + " " + (config.maxUnreadBytes() >> 20);
+    }
+}
