@@ -4,9 +4,11 @@ package io.quorate.node.door.stream;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.seam.EventLoop;
+import io.quorate.node.seam.ParallelExecutor;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,9 +21,6 @@ import org.slf4j.LoggerFactory;
  */
 final class DecodeTurns {
     private static final Logger LOG = LoggerFactory.getLogger(DecodeTurns.class);
-
-    /** The thread works on one job while the result of the other is on its way back. */
-    private static final int MAX_AT_ONCE = 2;
 
     /** A read that yields lets this many jobs of other reads pass. So it is slow on a busy node, but never stuck. */
     private static final int YIELDED_TURNS = 8;
@@ -39,6 +38,10 @@ final class DecodeTurns {
 
     private final EventLoop loop;
     private final Executor thread;
+
+    /** Each thread works on one job, while one result is on its way back. */
+    private final int maxAtOnce;
+
     private final Set<Reader> waiting = new LinkedHashSet<>();
     private final Set<Reader> yielding = new LinkedHashSet<>();
     private final Set<Reader> underWay = new LinkedHashSet<>();
@@ -49,10 +52,11 @@ final class DecodeTurns {
     /** The jobs of other reads since the last one of a read that yields, up to {@link #YIELDED_TURNS}. */
     private int passed;
 
-    /** @param thread runs one task at a time */
+    /** @param thread runs one task at a time; a {@link ParallelExecutor} decodes for several reads at once */
     DecodeTurns(EventLoop loop, Executor thread) {
         this.loop = loop;
         this.thread = thread;
+        this.maxAtOnce = ParallelExecutor.threadsOf(thread) + 1;
     }
 
     /** Queues the reader, unless it waits or is served already. */
@@ -69,7 +73,7 @@ final class DecodeTurns {
     }
 
     private void startJobs() {
-        while (underWay.size() < MAX_AT_ONCE) {
+        while (underWay.size() < maxAtOnce) {
             boolean othersAreIdle = waiting.isEmpty() && underWay.isEmpty();
             Reader reader;
             if (served == null && !yielding.isEmpty() && (othersAreIdle || passed == YIELDED_TURNS)) {
@@ -86,8 +90,9 @@ final class DecodeTurns {
             underWay.add(reader);
             Decoder decoder = reader.decoder();
             Decoder.Job job = reader.nextJob();
+            Supplier<Result<Decoder.Decoded>> decoded = ParallelExecutor.ahead(thread, () -> decode(decoder, job));
             thread.execute(() -> {
-                Result<Decoder.Decoded> result = decode(decoder, job);
+                Result<Decoder.Decoded> result = decoded.get();
                 loop.execute(() -> deliver(reader, result));
             });
         }

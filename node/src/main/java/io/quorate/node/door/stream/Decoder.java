@@ -7,7 +7,7 @@ import io.quorate.raft.log.LogEntry;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Makes one response of stored batches that a client cannot take as they are. It runs on the decode thread. */
+/** Makes one response of stored batches that a client cannot take as they are. It runs on a decode thread, beside those of other reads. */
 public interface Decoder {
     /**
      * The work for one response.

@@ -9,7 +9,7 @@ import java.util.Set;
  * yet delivered, whatever the number of readers. Event loop only.
  */
 public final class ReadTurns {
-    /** One thread reads. The other chunks are on their way to it or back, which takes long on a busy machine. */
+    /** A few threads read. The other chunks are on their way there or back, which takes long on a busy machine. */
     private static final int MAX_AT_ONCE = 16;
 
     /** Memory limit for the worst case, in which every reader meets a batch of the largest size. */

@@ -14,6 +14,7 @@ import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
+import io.quorate.node.seam.ParallelExecutor;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
@@ -26,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -236,7 +238,10 @@ final class LogReader implements ReadSession {
             long from = nextIndex;
             long to = Math.min(applied, core.tailStart() - 1);
             int chunkBytes = chunkBytes();
-            offload(log -> log.read(from, to, chunkBytes), this::handOverIfThereIsRoom, readTurns::end);
+            LogStore log = partition.replica().store();
+            // A deletion that runs meanwhile ends before keepFromIndex. A later one waits for this read.
+            Supplier<List<LogEntry>> chunk = ParallelExecutor.ahead(readExecutor, () -> log.read(from, to, chunkBytes));
+            offload(same -> chunk.get(), this::handOverIfThereIsRoom, readTurns::end);
         }
     }
 

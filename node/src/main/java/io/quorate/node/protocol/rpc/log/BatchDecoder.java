@@ -24,11 +24,12 @@ import io.quorate.wire.RecordCursor;
 import io.quorate.wire.RecordHeader;
 import io.quorate.wire.Version1Pieces;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one response of stored batches, for a client that wants plain records or knows only version 1. It holds
- * one decompressed batch at a time. Decode thread only.
+ * Makes one response of stored batches, for a client that wants plain records or knows only version 1. Each job
+ * holds one decompressed batch at a time. Thread-safe.
  */
 final class BatchDecoder {
     /** Counted for each record and header, because their objects take more memory than their bytes on the wire. */
@@ -43,17 +44,15 @@ final class BatchDecoder {
 
     private record OpenBatch(Payload stored, RecordBatch records) {}
 
-    /** The batch in which the last job has stopped. The next job often continues there. */
-    private @Nullable OpenBatch unfinished;
+    /** The batch in which the last job has stopped. The next job often continues there, and takes it out. */
+    private final AtomicReference<@Nullable OpenBatch> unfinished = new AtomicReference<>();
 
-    /** Any thread may call this. */
     static boolean isVersion2(Payload batch) {
         return IncomingBatch.headerOf(batch)
                 .filter(header -> header.version() == BatchHeader.VERSION_2)
                 .isPresent();
     }
 
-    /** Any thread may call this. */
     static ReadBatch.Builder asStored(LogEntry entry) {
         return ReadBatch.newBuilder()
                 .setBaseOffset(entry.baseOffset())
@@ -69,6 +68,7 @@ final class BatchDecoder {
      */
     Result<Decoded> decode(Job job, boolean plain) {
         Output output = new Output(job);
+        output.batch = unfinished.getAndSet(null);
         for (LogEntry entry : job.entries()) {
             if (entry.nextOffset() <= output.nextOffset) {
                 continue;
@@ -80,8 +80,9 @@ final class BatchDecoder {
             if (output.nextOffset < entry.nextOffset()) {
                 break;
             }
-            unfinished = null;
+            output.batch = null;
         }
+        unfinished.set(output.batch);
         return new Result.Ok<>(new Decoded(output.response, output.sizeBytes, output.nextOffset));
     }
 
@@ -116,7 +117,7 @@ final class BatchDecoder {
     }
 
     private void addRecords(LogEntry entry, Output output) throws InvalidBatchException {
-        RecordCursor cursor = open(entry.payload()).cursor();
+        RecordCursor cursor = output.open(entry.payload()).cursor();
         while (output.nextOffset < output.job.endOffset() && cursor.next()) {
             boolean wanted = entry.baseOffset() + cursor.index() >= output.nextOffset;
             if (wanted && !output.offer(recordAt(cursor, entry))) {
@@ -128,7 +129,7 @@ final class BatchDecoder {
     private void addRewritten(LogEntry entry, Output output) throws InvalidBatchException {
         int fromIndex = (int) Math.max(0, output.nextOffset - entry.baseOffset());
         Version1Pieces.Piece piece =
-                requireNonNull(new Version1Pieces(open(entry.payload()), fromIndex, output.roomBytes()).next());
+                requireNonNull(new Version1Pieces(output.open(entry.payload()), fromIndex, output.roomBytes()).next());
         long baseOffset = entry.baseOffset() + piece.firstIndex();
         output.offer(
                 asStored(entry)
@@ -136,15 +137,6 @@ final class BatchDecoder {
                         .setBatch(piece.bytes())
                         .build(),
                 baseOffset + piece.recordCount());
-    }
-
-    private RecordBatch open(Payload stored) throws InvalidBatchException {
-        if (unfinished == null || !unfinished.stored().equals(stored)) {
-            // Frees the previous batch before the next one is decompressed.
-            unfinished = null;
-            unfinished = new OpenBatch(stored, RecordBatch.of(stored.array(), stored.arrayOffset(), stored.size()));
-        }
-        return unfinished.records();
     }
 
     /** The cursor returns copies, so wrapping them is safe. */
@@ -174,10 +166,20 @@ final class BatchDecoder {
         private long sizeBytes;
         private long objects;
         private long nextOffset;
+        private @Nullable OpenBatch batch;
 
         private Output(Job job) {
             this.job = job;
             this.nextOffset = job.fromOffset();
+        }
+
+        RecordBatch open(Payload stored) throws InvalidBatchException {
+            if (batch == null || !batch.stored().equals(stored)) {
+                // Frees the previous batch before the next one is decompressed.
+                batch = null;
+                batch = new OpenBatch(stored, RecordBatch.of(stored.array(), stored.arrayOffset(), stored.size()));
+            }
+            return batch.records();
         }
 
         boolean isEmpty() {
