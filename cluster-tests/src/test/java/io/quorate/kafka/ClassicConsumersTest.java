@@ -10,6 +10,7 @@ import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.consumer.GroupDescription;
 import io.quorate.client.consumer.GroupSummary;
+import io.quorate.live.FourIoLoops;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestNode;
 import java.time.Duration;
@@ -42,9 +43,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 @Tag("kafka")
 @DisplayName("Kafka's Java client in classic groups")
+@ExtendWith(FourIoLoops.class)
 class ClassicConsumersTest {
     private static final String TOPIC = "orders";
     private static final Duration PATIENCE = Duration.ofSeconds(40);

@@ -21,6 +21,7 @@ import io.quorate.client.security.Operation;
 import io.quorate.client.security.Quota;
 import io.quorate.client.security.Resource;
 import io.quorate.client.security.Rule;
+import io.quorate.live.FourIoLoops;
 import java.util.List;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -34,9 +35,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 @Tag("kafka")
 @DisplayName("A reader of a closed cluster")
+@ExtendWith(FourIoLoops.class)
 class FetchRightsTest {
     private static final int RECORDS = 25;
 

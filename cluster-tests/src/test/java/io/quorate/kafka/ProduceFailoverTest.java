@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.live.Await;
+import io.quorate.live.FourIoLoops;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestNode;
 import java.time.Duration;
@@ -41,9 +42,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 @Tag("kafka")
 @DisplayName("Producing through the Kafka port while leaders change")
+@ExtendWith(FourIoLoops.class)
 class ProduceFailoverTest {
     private static final AtomicInteger TOPICS = new AtomicInteger();
     private static TestCluster cluster;

@@ -46,6 +46,7 @@ final class QuorateProcess {
                 "-XX:Tier3InvocationThreshold=1000",
                 "-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false",
                 "-Xmx256m"));
+        command.addAll(ioLoops());
         String archive = "lib/quorate-java-" + System.getProperty("java.version") + ".jsa";
         command.addAll(ShippedLauncher.distribution()
                 .filter(home -> Files.exists(home.resolve(archive)))
@@ -77,6 +78,9 @@ final class QuorateProcess {
         // Otherwise each node would take its share of the container in which the tests run.
         builder.environment().put("QUORATE_MEMORY", "1GiB");
         builder.environment().putAll(environment);
+        for (String option : ioLoops()) {
+            builder.environment().merge("QUORATE_JAVA_OPTS", option, (own, more) -> own + " " + more);
+        }
         builder.redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
         builder.redirectOutput(ProcessBuilder.Redirect.appendTo(out.toFile()));
         builder.redirectError(ProcessBuilder.Redirect.appendTo(err.toFile()));
@@ -172,5 +176,11 @@ final class QuorateProcess {
             Thread.currentThread().interrupt();
             throw new AssertionError("interrupted", e);
         }
+    }
+
+    /** If the tests ask for I/O loops, the nodes also check which thread owns what. */
+    private static List<String> ioLoops() {
+        String loops = System.getProperty(FourIoLoops.PROPERTY);
+        return loops == null ? List.of() : List.of("-D" + FourIoLoops.PROPERTY + "=" + loops, "-ea:io.quorate...");
     }
 }

@@ -21,12 +21,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Reads from the replicas of real processes while the Java client writes. */
 @DisplayName("Reads of any replica of a cluster of processes")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
+@ExtendWith(FourIoLoops.class)
 class ReplicaReadLiveTest {
     private static final long RECORDS_PER_STEP = 5_000;
 

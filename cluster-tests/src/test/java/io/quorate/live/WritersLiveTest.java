@@ -35,10 +35,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** {@code -Dquorate.partitions=1000} runs the test of many partitions at full size. */
 @DisplayName("Java writers on three real nodes")
 @Timeout(300)
+@ExtendWith(FourIoLoops.class)
 class WritersLiveTest {
     private static final int PARTITIONS = Integer.getInteger("quorate.partitions", 12);
     private static final ProducerConfig PATIENT = ProducerConfig.DEFAULT.withDeliveryTimeout(Duration.ofMinutes(2));

@@ -3,11 +3,6 @@ package io.quorate.kafka.wire;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
-import io.grpc.netty.shaded.io.netty.channel.Channel;
-import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
-import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
-import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.door.Door;
@@ -64,7 +59,7 @@ public final class Connection {
     final EventLoop loop;
 
     private final OpenConnections all;
-    private final Channel channel;
+    private final Socket socket;
     private final Origin origin;
     /** The answer to every login, if the port has not admitted this connection. */
     private final Optional<Refusal> barred;
@@ -102,23 +97,21 @@ public final class Connection {
     private boolean librdkafka;
     private boolean closed;
 
-    Connection(OpenConnections all, Channel channel, Origin origin, Optional<Refusal> barred) {
+    Connection(OpenConnections all, Socket socket, Origin origin, Optional<Refusal> barred) {
         this.all = all;
         this.loop = all.host.loop();
-        this.channel = channel;
+        this.socket = socket;
         this.origin = origin;
         this.barred = barred;
         this.memory = all.memory.open(advance, this::close);
         this.inbox = new Inbox(new FrameRules(), memory);
-        this.outbox = new Outbox(channel, loop, door().unread(), advance, this::close);
+        this.outbox = new Outbox(socket, loop, door().unread(), advance, this::close);
         this.activeNanos = loop.clock().nanoTime();
     }
 
-    void start() {
-        channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-        channel.pipeline().addLast(new Socket());
-        channel.closeFuture().addListener(done -> release());
+    Socket.Listener start() {
         watch = loop.schedule(PATIENCE_NANOS, this::checkSilence);
+        return new Events();
     }
 
     public Origin origin() {
@@ -244,6 +237,7 @@ public final class Connection {
 
     /** A handler may answer before it returns, so this method may be called from within itself. */
     private void advance() {
+        assert loop.inEventLoop() : "only the deciding loop may serve a connection";
         if (advancing || closed) {
             return;
         }
@@ -258,7 +252,7 @@ public final class Connection {
         if (startsNoMore && (unanswered.isEmpty() || !unanswered.element().api.overlaps())) {
             close();
         }
-        channel.config().setAutoRead(wantsBytes());
+        socket.read(wantsBytes());
     }
 
     private boolean wantsBytes() {
@@ -319,7 +313,7 @@ public final class Connection {
 
     private boolean mayStart(Apis.Api<?> api) {
         if (api.overlaps()) {
-            return channel.isWritable()
+            return socket.isWritable()
                     && !outbox.isOverBudget()
                     && unanswered.size() < MAX_UNANSWERED
                     && (unanswered.isEmpty() || unanswered.element().api.overlaps());
@@ -384,7 +378,7 @@ public final class Connection {
     private void close() {
         if (!closed) {
             release();
-            outbox.close();
+            socket.close();
         }
     }
 
@@ -406,10 +400,9 @@ public final class Connection {
         });
     }
 
-    private final class Socket extends ChannelInboundHandlerAdapter {
+    private final class Events implements Socket.Listener {
         @Override
-        public void channelRead(ChannelHandlerContext context, Object message) {
-            ByteBuf bytes = (ByteBuf) message;
+        public void onBytes(ByteBuf bytes) {
             if (closed) {
                 bytes.release();
             } else {
@@ -419,20 +412,24 @@ public final class Connection {
         }
 
         @Override
-        public void userEventTriggered(ChannelHandlerContext context, Object event) {
-            if (event instanceof ChannelInputShutdownEvent) {
-                inputEnded = true;
-                advance();
-            }
-        }
-
-        @Override
-        public void channelWritabilityChanged(ChannelHandlerContext context) {
+        public void onInputEnded() {
+            inputEnded = true;
             advance();
         }
 
         @Override
-        public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
+        public void onWritabilityChanged() {
+            advance();
+        }
+
+        @Override
+        public void onClosed() {
+            outbox.unread.close();
+            release();
+        }
+
+        @Override
+        public void onBroken(Throwable failure) {
             if (failure instanceof Error fatal) {
                 loop.execute(() -> {
                     throw fatal;
@@ -452,7 +449,7 @@ public final class Connection {
                 return;
             }
             Optional<WrongProtocol> other = WrongProtocol.of(length);
-            other.ifPresent(protocol -> channel.write(Unpooled.wrappedBuffer(protocol.reply())));
+            other.ifPresent(protocol -> socket.write(memory -> Unpooled.wrappedBuffer(protocol.reply()), () -> {}));
             String problem = length > all.maxFrameBytes
                     ? "its request has " + length + " bytes, but the limit is " + all.maxFrameBytes
                             + "; lower the client's max.request.size (message.max.bytes in librdkafka)"

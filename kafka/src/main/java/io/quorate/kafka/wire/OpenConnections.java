@@ -55,21 +55,28 @@ public final class OpenConnections implements Protocol.Connections {
 
     @Override
     public void serve(Channel channel, Origin origin) {
-        start(new Connection(this, channel, origin, Optional.empty()));
+        connect(channel, origin, Optional.empty());
     }
 
     @Override
     public void refusePlainText(Channel channel, Origin origin) {
-        start(new Connection(this, channel, origin, Optional.of(NEEDS_TLS)));
+        connect(channel, origin, Optional.of(NEEDS_TLS));
     }
 
-    private void start(Connection connection) {
+    /** Runs on the socket's loop. */
+    private void connect(Channel channel, Origin origin, Optional<Refusal> barred) {
+        new Socket(channel, host.network().currentIoLoop())
+                .open(socket -> start(new Connection(this, socket, origin, barred)));
+    }
+
+    private Socket.Listener start(Connection connection) {
         open.add(connection);
         connection.onClose(() -> open.remove(connection));
-        connection.start();
+        Socket.Listener events = connection.start();
         if (shutDown) {
             connection.finish();
         }
+        return events;
     }
 
     @Override

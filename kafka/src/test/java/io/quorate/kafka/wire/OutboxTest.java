@@ -25,7 +25,8 @@ class OutboxTest {
     private final UnreadBudget budget = new UnreadBudget(1 << 20, loop);
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final List<String> disconnects = new ArrayList<>();
-    private final Outbox outbox = new Outbox(channel, loop, budget, () -> {}, disconnects::add);
+    private final Outbox outbox =
+            new Outbox(new Socket(channel, Optional.empty()), loop, budget, () -> {}, disconnects::add);
 
     @BeforeEach
     void fillBudget() {

@@ -278,6 +278,12 @@ public final class ConfigKeys {
             hostPort(),
             "Where this node serves `/metrics` for Prometheus. It follows `tls.mode`." + " Default: nowhere.");
 
+    static final ConfigKey<Integer> IO_LOOPS = derived(
+            "threads.io_loops",
+            integer(0, 16),
+            "How many [I/O loops](../internals/architecture.md#io-loops) own the sockets. With 0, the loop that decides owns"
+                    + " them. Default: 0 below four processors, otherwise half of them and at most 8.");
+
     static final ConfigKey<URI> TRACES_ENDPOINT = derived(
             "traces.endpoint",
             TracesConfig.ENDPOINT,
@@ -398,6 +404,7 @@ public final class ConfigKeys {
             MAX_TAIL_BYTES,
             MAX_UNREAD_BYTES,
             MAX_CONNECTIONS,
+            IO_LOOPS,
             EVENTS_MAX_BYTES,
             SCRUB_BYTES_PER_SECOND,
             SCRUB_INTERVAL_MS,

@@ -10,10 +10,11 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.group.ChannelGroup;
 import io.grpc.netty.shaded.io.netty.channel.group.DefaultChannelGroup;
+import io.grpc.netty.shaded.io.netty.util.concurrent.Future;
 import io.quorate.node.door.login.Origin;
 import io.quorate.node.protocol.port.Port;
 import io.quorate.node.protocol.port.Protocol;
-import io.quorate.node.seam.EventLoop;
+import io.quorate.node.protocol.rpc.NetworkThread;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,10 +49,12 @@ final class KafkaPort {
     // Event loop only.
     private final List<Channel> waiting = new ArrayList<>();
     private Optional<Runnable> unstartedLoad = Optional.empty();
-    private Optional<Protocol.Connections> connections = Optional.empty();
+
+    /** Set once by the event loop. */
+    private volatile Optional<Protocol.Connections> connections = Optional.empty();
 
     /** Binds the address, and accepts nobody yet. */
-    KafkaPort(InetSocketAddress address, NettyEventLoop loop, Port clients) {
+    KafkaPort(InetSocketAddress address, NettyEventLoop loop, NetworkThread network, Port clients) {
         this.loop = loop;
         this.clients = clients;
         this.protocol = ServiceLoader.load(Protocol.class).stream()
@@ -61,7 +64,7 @@ final class KafkaPort {
         this.accepted = new DefaultChannelGroup(loop.group().next());
         ChannelFuture bound = loop.memory()
                 .giveTo(new ServerBootstrap())
-                .group(loop.group())
+                .group(loop.group(), network.group())
                 .channel(loop.serverChannelType())
                 .option(ChannelOption.AUTO_READ, false)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
@@ -107,11 +110,7 @@ final class KafkaPort {
     private void serve(Protocol loaded, Protocol.Host host) {
         if (socket.isOpen()) {
             connections = Optional.of(loaded.open(host));
-            waiting.removeIf(connection -> !connection.isOpen());
-            for (Channel connection : waiting) {
-                arrive(connection);
-                connection.config().setAutoRead(true);
-            }
+            waiting.forEach(this::resume);
             waiting.clear();
             socket.config().setAutoRead(true);
         }
@@ -134,20 +133,41 @@ final class KafkaPort {
         }
     }
 
+    /** Runs on the connection's loop. */
     private void accept(Channel connection) {
         accepted.add(connection);
         if (connections.isPresent()) {
             arrive(connection);
         } else {
             connection.config().setAutoRead(false);
-            waiting.add(connection);
-            load();
+            loop.execute(() -> park(connection));
         }
     }
 
+    private void park(Channel connection) {
+        if (connections.isPresent()) {
+            resume(connection);
+        } else if (socket.isOpen()) {
+            waiting.add(connection);
+            load();
+        } else {
+            connection.close();
+        }
+    }
+
+    private void resume(Channel connection) {
+        connection.eventLoop().execute(() -> {
+            if (connection.isOpen()) {
+                arrive(connection);
+                connection.config().setAutoRead(true);
+            }
+        });
+    }
+
     private void arrive(Channel connection) {
-        EventLoop.Timer silence = loop.schedule(ARRIVAL_NANOS, connection::close);
-        connection.closeFuture().addListener(closed -> silence.cancel());
+        Future<?> silence =
+                connection.eventLoop().schedule(() -> connection.close(), ARRIVAL_NANOS, TimeUnit.NANOSECONDS);
+        connection.closeFuture().addListener(closed -> silence.cancel(false));
         ChannelInboundHandlerAdapter early = new ChannelInboundHandlerAdapter() {
             /** The port reports failed handshakes itself. */
             @Override
@@ -160,7 +180,7 @@ final class KafkaPort {
         clients.arrive(
                 connection,
                 tls -> {
-                    silence.cancel();
+                    silence.cancel(false);
                     connection.pipeline().remove(early);
                     connections
                             .orElseThrow()

@@ -16,6 +16,7 @@ import io.quorate.node.protocol.port.Negotiator;
 import io.quorate.node.protocol.port.OpenCalls;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.GrpcServers;
+import io.quorate.node.protocol.rpc.NetworkThread;
 import io.quorate.node.protocol.rpc.UnreadAnswers;
 import io.quorate.node.protocol.rpc.access.AccessGuard;
 import io.quorate.node.protocol.rpc.forward.Addressee;
@@ -44,6 +45,7 @@ final class Listeners {
     private final Entrances entrances;
     private final NodeSettings settings;
     private final NettyEventLoop loop;
+    private final NetworkThread network;
     private final GrpcTransport transport;
     private final UnreadBudget unread;
     private final Forwarder forwarder;
@@ -57,6 +59,7 @@ final class Listeners {
             ServerOptions options,
             Entrances entrances,
             NettyEventLoop loop,
+            NetworkThread network,
             GrpcTransport transport,
             Door door,
             CallGate clientGate,
@@ -66,6 +69,7 @@ final class Listeners {
         this.entrances = entrances;
         this.settings = options.settings();
         this.loop = loop;
+        this.network = network;
         this.transport = transport;
         this.unread = door.unread();
         this.access = access;
@@ -89,10 +93,10 @@ final class Listeners {
     Server openForClients(HealthReporter health) {
         InetSocketAddress address = options.clientListen();
         NettyServerBuilder server = GrpcServers.forClients(
-                address, Negotiator.credentialsOf(entrances.clients()), loop, settings.maxTopicBatchBytes(), unread);
-        server.intercept(new OpenCalls(loop, loop, OpenCalls.MAX_CALLS));
+                address, Negotiator.credentialsOf(entrances.clients()), network, settings.maxTopicBatchBytes(), unread);
+        server.intercept(new OpenCalls(loop, network, OpenCalls.MAX_CALLS));
         long unfinishedBytes = Math.max(MIN_UNFINISHED_CLIENT_BYTES, settings.maxInflightBytes());
-        RequestGuard guard = new RequestGuard(server, loop, loop.clock(), unfinishedBytes);
+        RequestGuard guard = new RequestGuard(server, network, loop.clock(), unfinishedBytes);
         services.forEach(
                 service -> guard.addService(relays.serve(ServerInterceptors.intercept(service, forwarder), access)));
         guard.addService(access.forClients(health.service().bindService()));
@@ -113,14 +117,14 @@ final class Listeners {
         NettyServerBuilder server = GrpcServers.forPeers(
                 address,
                 Negotiator.credentialsOf(entrances.peers(), transport::checksumsFor),
-                loop,
+                network,
                 settings.maxTopicBatchBytes());
-        RequestGuard guard = new RequestGuard(server, loop, loop.clock(), UNFINISHED_PEER_BYTES);
+        RequestGuard guard = new RequestGuard(server, network, loop.clock(), UNFINISHED_PEER_BYTES);
         guard.addPeerService(ServerInterceptors.intercept(transport.service(), gate));
         if (options.faultInjection()) {
             guard.addService(ServerInterceptors.intercept(transport.faultService(), gate));
         }
-        UnreadAnswers accounting = new UnreadAnswers(unread, loop);
+        UnreadAnswers accounting = new UnreadAnswers(unread, network);
         Addressee self = new Addressee(settings.clusterId(), settings.nodeId());
         for (ServerServiceDefinition service : services) {
             ServerServiceDefinition checked = access.forPeers(service);

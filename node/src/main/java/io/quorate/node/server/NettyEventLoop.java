@@ -4,7 +4,6 @@ package io.quorate.node.server;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.IoHandlerFactory;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
@@ -24,12 +23,13 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * The node's event loop, which is also Netty's. Sockets, Raft and services share one thread, so a request goes from the
- * client's socket to the peers' sockets without a thread switch.
+ * The node's event loop, which is also Netty's. Without {@link IoLoops}, sockets, Raft and services share this thread, so
+ * a request goes from the client's socket to the peers' sockets without a thread switch.
  *
  * <p>A turn handles all ready I/O events and then all tasks, including newly added ones. So a task from an I/O callback
  * runs after all events that were ready at the same time. Batching relies on this.
@@ -64,8 +64,7 @@ public final class NettyEventLoop implements EventLoop, NetworkThread {
     public NettyEventLoop(String threadName, Consumer<Throwable> onUncaught) {
         this.onUncaught = onUncaught;
         this.epoll = Epoll.isAvailable();
-        IoHandlerFactory handlers = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-        this.group = new Loops(threadName, handlers);
+        this.group = new Loops(1, ServerThreads.forLoop(threadName));
         this.netty = group.next();
     }
 
@@ -120,7 +119,7 @@ public final class NettyEventLoop implements EventLoop, NetworkThread {
 
     @Override
     public Optional<Channel> accepted(SocketAddress local, SocketAddress remote) {
-        return Optional.ofNullable(group.accepted.get(new Ends(local, remote)));
+        return group.accepted(local, remote);
     }
 
     @Override
@@ -139,12 +138,16 @@ public final class NettyEventLoop implements EventLoop, NetworkThread {
     /** Both addresses of a connection. */
     private record Ends(SocketAddress local, SocketAddress remote) {}
 
-    /** A group of one loop that remembers its accepted connections, because gRPC reveals only their addresses. */
-    private static final class Loops extends MultiThreadIoEventLoopGroup {
+    /** A group of loops that remembers its accepted connections, because gRPC reveals only their addresses. */
+    static final class Loops extends MultiThreadIoEventLoopGroup {
         private final Map<Ends, Channel> accepted = new ConcurrentHashMap<>();
 
-        private Loops(String threadName, IoHandlerFactory handlers) {
-            super(1, ServerThreads.forLoop(threadName), handlers);
+        Loops(int count, ThreadFactory threads) {
+            super(count, threads, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+        }
+
+        Optional<Channel> accepted(SocketAddress local, SocketAddress remote) {
+            return Optional.ofNullable(accepted.get(new Ends(local, remote)));
         }
 
         @Override

@@ -18,6 +18,7 @@ import io.quorate.node.protocol.port.Protocol;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.ClusterGrpcService;
 import io.quorate.node.protocol.rpc.ErrorMapping;
+import io.quorate.node.protocol.rpc.NetworkThread;
 import io.quorate.node.protocol.rpc.TopicGrpcService;
 import io.quorate.node.protocol.rpc.access.AccessGuard;
 import io.quorate.node.protocol.rpc.group.GroupGrpcService;
@@ -49,7 +50,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs one node with real sockets, files and threads. It serves gRPC on two ports. One event loop decides
- * everything, and {@link Workers} do the slow work.
+ * everything, {@link Workers} do the slow work, and {@link IoLoops} may own the sockets.
  *
  * <p>A server starts once and stops once. Any thread except the node's own may call the public methods.
  */
@@ -68,6 +69,8 @@ public final class QuorateServer implements AutoCloseable {
     private final SecureRandom random = new SecureRandom();
     private final Prng prng = new Prng(random.nextLong());
     private final NettyEventLoop loop;
+    private final Optional<IoLoops> ioLoops;
+    private final NetworkThread network;
     private final Workers workers;
     private final Entrances entrances;
     private final Optional<FirstAdministrator> firstAdministrator;
@@ -112,7 +115,11 @@ public final class QuorateServer implements AutoCloseable {
                 .map(config -> NodeTls.load(config, settings.clusterId(), self))
                 .orElse(NodeTls.OFF);
         this.loop = new NettyEventLoop(threads + "loop", this::fail);
-        this.workers = Workers.named(threads, this::fail);
+        this.ioLoops = options.ioLoops() == 0
+                ? Optional.empty()
+                : Optional.of(new IoLoops(threads + "io-", options.ioLoops(), loop, this::fail));
+        this.network = ioLoops.isPresent() ? ioLoops.get() : loop;
+        this.workers = Workers.named(threads, options.ioLoops(), this::fail);
         this.entrances = new Entrances(options, tls, loop, ServerThreads.forWork(threads + "tls", this::fail));
         this.transport = new GrpcTransport(
                 settings.clusterId(),
@@ -120,7 +127,7 @@ public final class QuorateServer implements AutoCloseable {
                 settings.peerAddresses(),
                 () -> runtime().incarnation(),
                 loop,
-                loop,
+                network,
                 tls,
                 prng.split(),
                 () -> metrics.ifPresent(NodeMetrics::onDamagedFrame));
@@ -129,7 +136,7 @@ public final class QuorateServer implements AutoCloseable {
                 this::api,
                 loop,
                 workers.login(),
-                workers.decode(),
+                workers.decoding(),
                 random::nextBytes,
                 settings.maxInflightBytes(),
                 options.maxUnreadBytes());
@@ -270,11 +277,12 @@ public final class QuorateServer implements AutoCloseable {
                 new TopicGrpcService(),
                 new SecurityGrpcService(options.auth().maxTokenLifetime(), loop, workers.login(), random::nextBytes),
                 new ClusterGrpcService(ServerVersion.current(), ServerVersion.commit()));
-        Listeners listeners = new Listeners(options, entrances, loop, transport, door, clientGate, access, services);
+        Listeners listeners =
+                new Listeners(options, entrances, loop, network, transport, door, clientGate, access, services);
         clientServer = listeners.openForClients(health);
         peerServer = listeners.openForPeers(peerGate);
         settings = options.settingsWith(clientServer.getPort(), peerServer.getPort());
-        kafka = options.kafkaListen().map(address -> new KafkaPort(address, loop, entrances.clients()));
+        kafka = options.kafkaListen().map(address -> new KafkaPort(address, loop, network, entrances.clients()));
         kafka.ifPresent(port -> settings =
                 settings.withKafkaAddress(ServerOptions.withActualPort(settings.kafkaAddress(), port.port())));
         peerGate.open();
@@ -288,7 +296,7 @@ public final class QuorateServer implements AutoCloseable {
                 () -> CompletableFuture.supplyAsync(() -> counted.prepareScrape(api()), loop)));
         http.ifPresent(HttpPorts::open);
         kafka.ifPresent(port -> onLoop(() -> port.open(
-                new Protocol.Host(door, loop, settings, listeners.leaderCalls(door), options.dataDirectory()),
+                new Protocol.Host(door, loop, network, settings, listeners.leaderCalls(door), options.dataDirectory()),
                 workers.login())));
         clientGate.open();
         loop.execute(() -> health.watch(this::api));
@@ -301,12 +309,13 @@ public final class QuorateServer implements AutoCloseable {
                     settings.fileRoom().openLogs());
         }
         LOG.info(
-                "node {} takes clients on port {} (as {}), peers on port {}; sockets by {}",
+                "node {} takes clients on port {} (as {}), peers on port {}; sockets by {}{}",
                 settings.nodeId().value(),
                 clientPort(),
                 clientAddress(),
                 peerPort(),
-                loop.transport());
+                loop.transport(),
+                ioLoops.isPresent() ? " on " + options.ioLoops() + " I/O loops" : "");
     }
 
     /** Loads and runs the code that the first change of leader needs. */
@@ -326,7 +335,7 @@ public final class QuorateServer implements AutoCloseable {
                         new NioDisk(),
                         options.dataDirectory(),
                         workers.flush(),
-                        workers.read(),
+                        workers.reading(),
                         workers.background(),
                         workers.files(),
                         transport,
@@ -439,6 +448,7 @@ public final class QuorateServer implements AutoCloseable {
             await(STEP_TIMEOUT, entrances::close);
             await(STEP_TIMEOUT, disconnected::await);
             await(STEP_TIMEOUT, transport::awaitClosed);
+            ioLoops.ifPresent(loops -> await(STEP_TIMEOUT, loops::close));
             loop.close(withinDeadline(STEP_TIMEOUT));
             return interrupted;
         }

@@ -6,6 +6,7 @@ import io.quorate.node.config.AuthConfig;
 import io.quorate.node.config.EffectiveConfig;
 import io.quorate.node.config.HostPort;
 import io.quorate.node.config.NodeConfig;
+import io.quorate.node.config.ThreadsConfig;
 import io.quorate.node.config.TlsConfig;
 import io.quorate.node.protocol.http.exchange.HttpOptions;
 import io.quorate.raft.log.NodeId;
@@ -224,6 +225,12 @@ public record ServerOptions(
         return address.endsWith(ANY_PORT)
                 ? address.substring(0, address.length() - ANY_PORT.length() + 1) + port
                 : address;
+    }
+
+    /** The number of I/O loops. The property replaces the default, so that a test can give loops to all its servers. */
+    int ioLoops() {
+        int byMachine = ThreadsConfig.defaultIoLoops(Runtime.getRuntime().availableProcessors());
+        return configuration.flatMap(ThreadsConfig::ioLoops).orElse(Integer.getInteger("quorate.ioLoops", byMachine));
     }
 
     /** Whether other machines may be able to reach any of the ports. */

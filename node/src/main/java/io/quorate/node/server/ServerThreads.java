@@ -3,6 +3,7 @@ package io.quorate.node.server;
 
 import io.grpc.netty.shaded.io.netty.util.concurrent.FastThreadLocalThread;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
@@ -15,6 +16,12 @@ final class ServerThreads {
     /** For the event loop: Netty's thread-local caches are slower on any other kind of thread. */
     static ThreadFactory forLoop(String name) {
         return task -> new FastThreadLocalThread(task, name);
+    }
+
+    /** Numbers the threads from 1. */
+    static ThreadFactory forLoops(String prefix) {
+        AtomicInteger started = new AtomicInteger();
+        return task -> forLoop(prefix + started.incrementAndGet()).newThread(task);
     }
 
     /** @param onUncaught receives the exception of a task, on the thread that dies of it */

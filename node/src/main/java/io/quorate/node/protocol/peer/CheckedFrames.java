@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Puts all bytes of a connection into frames with a {@link FrameHeader}, and closes the connection at the first damaged
  * frame. It lies between the socket and HTTP/2, where TLS would be. So it also covers the lengths, headers and windows
- * of HTTP/2 and gRPC, and they see no byte before it is verified. The bytes stay in their buffers. Event loop only.
+ * of HTTP/2 and gRPC, and they see no byte before it is verified. The bytes stay in their buffers. Socket's loop only.
  */
 final class CheckedFrames extends ChannelDuplexHandler {
     /** A receiver holds one frame until it is complete. */

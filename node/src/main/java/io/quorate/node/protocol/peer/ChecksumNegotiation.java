@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * </ol>
  *
  * Offer and answer each differ from plain HTTP/2 in at least four bits, so a flipped bit cannot switch the checksums
- * off. Event loop only.
+ * off. Socket's loop only.
  */
 abstract sealed class ChecksumNegotiation extends ChannelDuplexHandler {
     private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);

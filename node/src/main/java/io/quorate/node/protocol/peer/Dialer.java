@@ -9,6 +9,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.ReflectiveChannelFactory;
 import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
 import io.quorate.node.protocol.rpc.GrpcServers;
+import io.quorate.node.protocol.rpc.IoLoop;
 import io.quorate.node.protocol.rpc.NetworkThread;
 import io.quorate.node.protocol.rpc.forward.PeerChannels;
 import io.quorate.node.protocol.tls.NodeTls;
@@ -17,6 +18,7 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.wire.GrpcTarget;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
@@ -45,14 +47,24 @@ final class Dialer {
         this.tls = tls;
     }
 
-    /** A channel for one stream of peer messages. */
-    ManagedChannel forPeer(NodeId peer, String address) {
-        return open(channelTo(peer, address).withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BYTES));
+    /**
+     * The channel for one stream of peer messages.
+     *
+     * @param socket runs a task on the channel's loop; at once, if that is the deciding loop
+     */
+    record Line(ManagedChannel channel, Executor socket) {}
+
+    /** The lanes for entries carry nearly all bytes, so those of consecutive peers get different loops. */
+    Line forPeer(NodeId peer, PeerLane lane, String address) {
+        Optional<IoLoop> io = network.ioLoop(peer.value() + (lane == PeerLane.REPLICATE ? 1 : 0));
+        return new Line(
+                open(channelTo(peer, address, io).withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BYTES)),
+                io.<Executor>map(own -> own::toSocket).orElse(Runnable::run));
     }
 
     /** A channel for forwarded requests. */
     ManagedChannel forClients(NodeId peer, String address) {
-        return open(channelTo(peer, address)
+        return open(channelTo(peer, address, network.ioLoop(peer.value()))
                 .flowControlWindow(PeerChannels.WINDOW_BYTES)
                 .maxInboundMessageSize(MAX_FORWARDED_RESPONSE_BYTES));
     }
@@ -84,11 +96,13 @@ final class Dialer {
         return channel;
     }
 
-    private NettyChannelBuilder channelTo(NodeId peer, String address) {
-        // Callbacks of the name resolver's thread are handed to the loop; all others are on it already.
+    private NettyChannelBuilder channelTo(NodeId peer, String address, Optional<IoLoop> io) {
+        // Callbacks come from the socket's loop, or from the name resolver's thread.
         Executor onLoop = task -> {
             if (loop.inEventLoop()) {
                 task.run();
+            } else if (io.isPresent() && io.get().inEventLoop()) {
+                io.get().toDeciding(task);
             } else {
                 loop.execute(task);
             }
@@ -96,7 +110,7 @@ final class Dialer {
         return network.memory()
                 .giveTo(protectedChannelTo(peer, address))
                 .proxyDetector(any -> null)
-                .eventLoopGroup(network.group())
+                .eventLoopGroup(io.map(IoLoop::group).orElse(network.group()))
                 .executor(onLoop)
                 .disableRetry()
                 .disableServiceConfigLookUp()

@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.grpc.BindableService;
 import io.grpc.Channel;
-import io.grpc.ManagedChannel;
 import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
@@ -34,8 +33,8 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,7 +108,7 @@ public final class GrpcTransport implements Transport {
             Prng prng,
             Runnable onDamagedFrame) {
         this.loop = loop;
-        this.checksums = new WireChecksums(loop.clock(), feature -> requiredLevel >= feature.level(), onDamagedFrame);
+        this.checksums = new WireChecksums(loop, feature -> requiredLevel >= feature.level(), onDamagedFrame);
         this.dialer = new Dialer(loop, network, tls, checksums);
         this.prng = prng;
         this.forwardChannels =
@@ -142,7 +141,8 @@ public final class GrpcTransport implements Transport {
 
     private PeerLink addLink(NodeId peer, String address) {
         addresses.put(peer, address);
-        Supplier<ManagedChannel> dial = () -> dialer.forPeer(peer, addresses.getOrDefault(peer, address));
+        Function<PeerLane, Dialer.Line> dial =
+                lane -> dialer.forPeer(peer, lane, addresses.getOrDefault(peer, address));
         PeerLink link = new PeerLink(peer, loop, prng.split(), dial, handshake, new Links(), this::maxQueuedBytes);
         links.put(peer, link);
         return link;
@@ -190,6 +190,7 @@ public final class GrpcTransport implements Transport {
 
     @Override
     public void send(NodeId to, PeerMessage message) {
+        assert loop.inEventLoop() : "only the deciding loop may use the links";
         PeerLink link = links.get(to);
         if (closed || link == null || link.isCut()) {
             return;
@@ -347,6 +348,7 @@ public final class GrpcTransport implements Transport {
     }
 
     void deliver(PeerLink from, PeerMessage message) {
+        assert loop.inEventLoop() : "only the deciding loop may use the links";
         if (message instanceof PeerMessage.Status) {
             forwardChannels.heardFrom(from.peer());
         }

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.peer;
 
-import static java.util.Objects.requireNonNull;
-
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -16,7 +14,10 @@ import io.quorate.node.seam.EventLoop;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -45,6 +46,14 @@ final class OutboundLane {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutboundLane.class);
 
+    /** The stream as the loop of its socket sees it. */
+    interface Frames {
+        /** Whether the stream is open and its queue is below the limit. */
+        boolean hasRoom();
+
+        void send(PeerFrame frame);
+    }
+
     private enum State {
         CLOSED,
         CONNECTING,
@@ -56,7 +65,7 @@ final class OutboundLane {
     private final MethodDescriptor<PeerFrame, PeerFrame> method;
     private final EventLoop loop;
     private final Prng prng;
-    private final Supplier<ManagedChannel> dial;
+    private final Supplier<Dialer.Line> dial;
     private final Function<Hello, Optional<String>> checkHello;
     private final PeerHandshake handshake;
     private final Runnable onChange;
@@ -83,7 +92,7 @@ final class OutboundLane {
             MethodDescriptor<PeerFrame, PeerFrame> method,
             EventLoop loop,
             Prng prng,
-            Supplier<ManagedChannel> dial,
+            Supplier<Dialer.Line> dial,
             Function<Hello, Optional<String>> checkHello,
             PeerHandshake handshake,
             Runnable onChange,
@@ -125,20 +134,23 @@ final class OutboundLane {
         return state == State.UP ? handshake.objectionTo(answer) : Optional.empty();
     }
 
-    /** Whether the lane is up and its queue is below the limit. */
-    boolean hasRoom() {
-        return state == State.UP && requireNonNull(attempt).call.isReady();
-    }
-
-    /** Only while {@link #isUp()}. */
-    void send(PeerFrame frame) {
-        Attempt current = requireNonNull(attempt);
-        try {
-            current.call.sendMessage(frame);
-        } catch (OutOfMemoryError noMemory) {
-            // Off-heap memory ran out; a full heap would have ended the process. gRPC has cancelled the stream.
-            current.failed("no memory for a frame of " + frame.getSerializedSize() + " bytes", false);
+    /**
+     * Runs the writer on the loop of the socket, after all earlier ones. Returns false instead if the lane is down, or
+     * that loop is behind by the limit of the queue.
+     *
+     * @param bytes the size of the writer's messages
+     */
+    boolean write(long bytes, Consumer<Frames> writer) {
+        Attempt current = attempt;
+        if (state != State.UP || current == null || current.unwrittenBytes.get() >= current.limitBytes) {
+            return false;
         }
+        current.unwrittenBytes.addAndGet(bytes);
+        current.socket.execute(() -> {
+            writer.accept(current);
+            current.unwrittenBytes.addAndGet(-bytes);
+        });
+        return true;
     }
 
     void close() {
@@ -180,13 +192,37 @@ final class OutboundLane {
     }
 
     /** One connection. Its callbacks are ignored once it is not the current attempt any more. */
-    private final class Attempt extends ClientCall.Listener<PeerFrame> {
+    private final class Attempt extends ClientCall.Listener<PeerFrame> implements Frames {
         private final ManagedChannel channel;
+        private final Executor socket;
+        private final int limitBytes = maxQueuedBytes.getAsInt();
         private final ClientCall<PeerFrame, PeerFrame> call;
+        private final AtomicLong unwrittenBytes = new AtomicLong();
 
-        private Attempt(ManagedChannel channel) {
-            this.channel = channel;
-            this.call = channel.newCall(method, CallOptions.DEFAULT.withOnReadyThreshold(maxQueuedBytes.getAsInt()));
+        /** Socket's loop only. */
+        private boolean outOfMemory;
+
+        private Attempt(Dialer.Line line) {
+            this.channel = line.channel();
+            this.socket = line.socket();
+            this.call = channel.newCall(method, CallOptions.DEFAULT.withOnReadyThreshold(limitBytes));
+        }
+
+        @Override
+        public boolean hasRoom() {
+            return !outOfMemory && call.isReady();
+        }
+
+        @Override
+        public void send(PeerFrame frame) {
+            try {
+                call.sendMessage(frame);
+            } catch (OutOfMemoryError noMemory) {
+                // Off-heap memory ran out; a full heap would have ended the process. gRPC has cancelled the stream.
+                outOfMemory = true;
+                int bytes = frame.getSerializedSize();
+                loop.execute(() -> failed("no memory for a frame of " + bytes + " bytes", false));
+            }
         }
 
         private void start() {
@@ -211,6 +247,7 @@ final class OutboundLane {
 
         @Override
         public void onClose(Status status, Metadata trailers) {
+            assert loop.inEventLoop() : "only the deciding loop may use a lane";
             String description = status.getDescription() == null ? "" : ": " + status.getDescription();
             Optional<String> tls = state == State.UP ? Optional.empty() : HandshakeFailure.describe(status.getCause());
             failed(

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.peer;
 
-import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.quorate.internal.v1.GroupMessage;
@@ -22,6 +21,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -69,7 +71,7 @@ final class PeerLink {
     private boolean open;
     private boolean cut;
     private boolean connected;
-    private long droppedMessages;
+    private final AtomicLong droppedMessages = new AtomicLong();
 
     /** The process number in the peer's last hello; 0 if there was none yet, or its release has no such number. */
     private long process;
@@ -96,7 +98,7 @@ final class PeerLink {
             NodeId peer,
             EventLoop loop,
             Prng prng,
-            Supplier<ManagedChannel> dial,
+            Function<PeerLane, Dialer.Line> dial,
             PeerHandshake handshake,
             Listener listener,
             IntSupplier maxQueuedBytes) {
@@ -104,14 +106,14 @@ final class PeerLink {
         this.handshake = handshake;
         this.loop = loop;
         this.listener = listener;
-        this.control = lane(CONTROL, prng.split(), dial, () -> MAX_CONTROL_BYTES);
-        this.replicate = lane(REPLICATE, prng.split(), dial, maxQueuedBytes);
+        this.control = lane(CONTROL, prng.split(), () -> dial.apply(PeerLane.CONTROL), () -> MAX_CONTROL_BYTES);
+        this.replicate = lane(REPLICATE, prng.split(), () -> dial.apply(PeerLane.REPLICATE), maxQueuedBytes);
     }
 
     private OutboundLane lane(
             MethodDescriptor<PeerFrame, PeerFrame> method,
             Prng prng,
-            Supplier<ManagedChannel> dial,
+            Supplier<Dialer.Line> dial,
             IntSupplier maxQueuedBytes) {
         return new OutboundLane(
                 peer, method, loop, prng, dial, this::objectionTo, handshake, this::update, maxQueuedBytes);
@@ -131,7 +133,7 @@ final class PeerLink {
 
     /** Counts the messages that were dropped because there was no stream or its queue was full. */
     long droppedMessages() {
-        return droppedMessages;
+        return droppedMessages.get();
     }
 
     PeerFrame helloFrame() {
@@ -291,44 +293,83 @@ final class PeerLink {
                 || isSignOfLifeQueued
                 || !queuedControl.isEmpty()
                 || !queuedRepairControl.isEmpty()) {
-            FrameWriter writer = new FrameWriter(control);
-            writer.frame.setSignOfLife(isSignOfLifeQueued);
+            PeerFrame.Builder head = PeerFrame.newBuilder().setSignOfLife(isSignOfLifeQueued);
             isSignOfLifeQueued = false;
             if (queuedStatus != null) {
-                writer.frame.setStatus(PeerCodec.encode(queuedStatus));
+                head.setStatus(PeerCodec.encode(queuedStatus));
             }
             if (queuedStanding != null) {
-                writer.frame.setStanding(PeerCodec.encode(queuedStanding));
+                head.setStanding(PeerCodec.encode(queuedStanding));
             }
-            for (PeerMessage.ForGroup message : queuedControl) {
-                writer.add(message, MESSAGE_OVERHEAD_BYTES);
-            }
-            for (PeerMessage.Repair message : queuedRepairControl) {
-                writer.add(RepairCodec.encode(message), MESSAGE_OVERHEAD_BYTES);
-            }
-            writer.send();
+            writeControl(head, queuedControl, queuedRepairControl);
             queuedStatus = null;
             queuedRepairControl = new ArrayList<>();
             queuedStanding = null;
             queuedControl = new ArrayList<>();
         }
         if (!queuedAppends.isEmpty() || !queuedRepairBulk.isEmpty() || !queuedExchanges.isEmpty()) {
-            FrameWriter writer = new FrameWriter(replicate);
-            for (PeerMessage.ForGroup message : queuedAppends) {
+            writeBulk(queuedAppends, queuedRepairBulk, queuedExchanges);
+            queuedExchanges = new ArrayList<>();
+            queuedAppends = new ArrayList<>();
+            queuedRepairBulk = new ArrayList<>();
+        }
+    }
+
+    /** The arguments belong to the socket's loop from now on. */
+    private void writeControl(
+            PeerFrame.Builder head, List<PeerMessage.ForGroup> messages, List<PeerMessage.Repair> repairs) {
+        int count = Math.max(1, messages.size() + repairs.size());
+        long bytes = (long) (count + head.getStatus().getLeadsCount()) * MESSAGE_OVERHEAD_BYTES;
+        write(control, count, bytes, stream -> {
+            FrameWriter writer = new FrameWriter(stream, head);
+            for (PeerMessage.ForGroup message : messages) {
+                writer.add(message, MESSAGE_OVERHEAD_BYTES);
+            }
+            for (PeerMessage.Repair message : repairs) {
+                writer.add(RepairCodec.encode(message), MESSAGE_OVERHEAD_BYTES);
+            }
+            writer.send();
+        });
+    }
+
+    /** The arguments belong to the socket's loop from now on. */
+    private void writeBulk(
+            List<PeerMessage.ForGroup> appends,
+            List<PeerMessage.Repair> repairs,
+            List<PeerMessage.Exchange> exchanges) {
+        int count = appends.size() + repairs.size() + exchanges.size();
+        long bytes = (long) count * MESSAGE_OVERHEAD_BYTES;
+        for (PeerMessage.ForGroup message : appends) {
+            for (LogEntry entry : ((AppendRequest) message.message()).entries()) {
+                bytes += entry.sizeBytes();
+            }
+        }
+        for (PeerMessage.Repair message : repairs) {
+            bytes += RepairCodec.sizeBytes(message);
+        }
+        for (PeerMessage.Exchange message : exchanges) {
+            bytes += message.body().size();
+        }
+        write(replicate, count, bytes, stream -> {
+            FrameWriter writer = new FrameWriter(stream, PeerFrame.newBuilder());
+            for (PeerMessage.ForGroup message : appends) {
                 writer.addAppend(message, (AppendRequest) message.message());
             }
-            for (PeerMessage.Repair message : queuedRepairBulk) {
+            for (PeerMessage.Repair message : repairs) {
                 writer.add(RepairCodec.encode(message), RepairCodec.sizeBytes(message));
             }
-            for (PeerMessage.Exchange message : queuedExchanges) {
+            for (PeerMessage.Exchange message : exchanges) {
                 writer.add(
                         QuestionCodec.encode(message),
                         MESSAGE_OVERHEAD_BYTES + message.body().size());
             }
             writer.send();
-            queuedExchanges = new ArrayList<>();
-            queuedAppends = new ArrayList<>();
-            queuedRepairBulk = new ArrayList<>();
+        });
+    }
+
+    private void write(OutboundLane lane, int messages, long bytes, Consumer<OutboundLane.Frames> writer) {
+        if (!lane.write(bytes, writer)) {
+            droppedMessages.addAndGet(messages);
         }
     }
 
@@ -346,14 +387,15 @@ final class PeerLink {
         }
     }
 
-    /** Fills frames for one lane, and sends each frame when it is full. */
+    /** Fills frames for one lane, and sends each frame when it is full. Socket's loop only. */
     private final class FrameWriter {
-        private final OutboundLane lane;
-        private PeerFrame.Builder frame = PeerFrame.newBuilder();
+        private final OutboundLane.Frames lane;
+        private PeerFrame.Builder frame;
         private long bytes;
 
-        private FrameWriter(OutboundLane lane) {
+        private FrameWriter(OutboundLane.Frames lane, PeerFrame.Builder first) {
             this.lane = lane;
+            this.frame = first;
         }
 
         private void add(PeerMessage.ForGroup message, long messageBytes) {
@@ -365,7 +407,7 @@ final class PeerLink {
                 send();
             }
             if (!lane.hasRoom()) {
-                droppedMessages++;
+                droppedMessages.incrementAndGet();
                 return;
             }
             frame.addMessages(message);
@@ -414,7 +456,7 @@ final class PeerLink {
             if (lane.hasRoom()) {
                 lane.send(frame.build());
             } else {
-                droppedMessages += Math.max(1, frame.getMessagesCount());
+                droppedMessages.addAndGet(Math.max(1, frame.getMessagesCount()));
             }
             frame = PeerFrame.newBuilder();
             bytes = 0;

@@ -5,7 +5,7 @@ import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.feature.Features;
-import io.quorate.node.seam.Clock;
+import io.quorate.node.seam.EventLoop;
 import io.quorate.raft.log.NodeId;
 import java.util.Set;
 import java.util.TreeSet;
@@ -15,43 +15,53 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Gives checksums to the connections between nodes that have no TLS, and reports what they find. The two ends agree on
- * them for each connection, without asking the registry. So a node that has just started has them too. Event loop only,
- * unless noted.
+ * them for each connection, without asking the registry. So a node that has just started has them too. Any loop may call it;
+ * it reports on the deciding loop.
  */
 final class WireChecksums {
     private static final Logger LOG = LoggerFactory.getLogger(WireChecksums.class);
     private static final long NANOS_BETWEEN_WARNINGS = TimeUnit.SECONDS.toNanos(10);
 
-    private final Clock clock;
+    private final EventLoop loop;
     private final Features features;
     private final Runnable onDamagedFrame;
     private final Set<NodeId> unprotected = new TreeSet<>();
     private long damagedFrames;
     private long nextWarningNanos;
 
-    WireChecksums(Clock clock, Features features, Runnable onDamagedFrame) {
-        this.clock = clock;
+    WireChecksums(EventLoop loop, Features features, Runnable onDamagedFrame) {
+        this.loop = loop;
         this.features = features;
         this.onDamagedFrame = onDamagedFrame;
-        this.nextWarningNanos = clock.nanoTime();
+        this.nextWarningNanos = loop.clock().nanoTime();
     }
 
-    /** Prepares a socket that is about to connect to the peer. Any thread. */
+    /** Prepares a socket that is about to connect to the peer. */
     Channel offerOn(Channel socket, NodeId peer) {
         socket.pipeline()
-                .addFirst(new ChecksumNegotiation.Offer(why -> damaged("node " + peer, why), () -> declined(peer)));
+                .addFirst(new ChecksumNegotiation.Offer(
+                        why -> report(() -> damaged("node " + peer, why)), () -> report(() -> declined(peer))));
         return socket;
     }
 
     /** The handler for a connection that the peer port has admitted. */
     ChannelHandler answerTo(Channel connection) {
-        return new ChecksumNegotiation.Answer(why -> damaged(String.valueOf(connection.remoteAddress()), why));
+        return new ChecksumNegotiation.Answer(
+                why -> report(() -> damaged(String.valueOf(connection.remoteAddress()), why)));
+    }
+
+    private void report(Runnable finding) {
+        if (loop.inEventLoop()) {
+            finding.run();
+        } else {
+            loop.execute(finding);
+        }
     }
 
     private void damaged(String sender, String why) {
         damagedFrames++;
         onDamagedFrame.run();
-        long now = clock.nanoTime();
+        long now = loop.clock().nanoTime();
         if (now - nextWarningNanos >= 0) {
             nextWarningNanos = now + NANOS_BETWEEN_WARNINGS;
             LOG.warn(

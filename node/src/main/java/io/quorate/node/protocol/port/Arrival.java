@@ -17,7 +17,7 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes one connection from its first byte to its protocol, and then leaves the pipeline. Event loop only.
+ * Takes one connection from its first byte to its protocol, and then leaves the pipeline. Socket's loop only.
  *
  * <pre>
  *     first byte --- 0x16 ---> TLS handshake ---> a place at the port ---> the protocol

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 /**
  * Shares a limited number of places among remote addresses. One address may take all free places, because a whole
  * fleet may stand behind it. When none is free, the address with the most places gives one up. So a single address
- * cannot keep others out. Event loop only.
+ * cannot keep others out. Not thread-safe.
  */
 final class FairShares<T> {
     /** One machine usually owns a whole /64 of IPv6. */

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  *
  * <p>The worker checks certificates. But BoringSSL exchanges keys and signs on the event loop, when a step has ended.
  * So the next round starts from a timer, which lets the loop serve its sockets first. A burst of handshakes then delays
- * a heartbeat by a few signatures, however many connections wait. Event loop only.
+ * a heartbeat by a few signatures, however many connections wait. Any loop.
  */
 final class HandshakeTurns {
     private static final long PAUSE_NANOS = 100_000;
@@ -37,7 +37,7 @@ final class HandshakeTurns {
         this.worker = worker;
     }
 
-    void add(Runnable step, boolean first) {
+    synchronized void add(Runnable step, boolean first) {
         (first ? firstSteps : laterSteps).add(step);
         if (!busy) {
             next();
@@ -45,12 +45,12 @@ final class HandshakeTurns {
     }
 
     /** Drops the step, unless it has started. */
-    void cancel(Runnable step) {
+    synchronized void cancel(Runnable step) {
         firstSteps.remove(step);
         laterSteps.remove(step);
     }
 
-    private void next() {
+    private synchronized void next() {
         List<Runnable> round = Stream.concat(laterSteps.stream(), firstSteps.stream())
                 .limit(STEPS_PER_ROUND)
                 .toList();

@@ -45,6 +45,7 @@ public final class OpenCalls implements ServerInterceptor {
     @Override
     public <Q, P> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
+        assert loop.inEventLoop() : "only the deciding loop may start a service";
         Optional<ClientStream> stream = ClientStream.ofNewCall(call.getAttributes(), network);
         if (stream.isEmpty()) {
             return new ServerCall.Listener<>() {}; // The connection has closed.

@@ -4,6 +4,7 @@ package io.quorate.node.protocol.port;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ReflectiveChannelFactory;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.quorate.node.cluster.security.AuditEvent;
@@ -11,6 +12,8 @@ import io.quorate.node.config.TlsMode;
 import io.quorate.node.protocol.tls.NodeTls;
 import io.quorate.node.seam.EventLoop;
 import java.net.SocketAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,7 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Admits the connections of one port, and counts them. Unfinished handshakes have a limit of their own, so they
- * never take the place of an open connection. Event loop only, unless noted.
+ * never take the place of an open connection.
+ *
+ * <p>All loops share a port. Its lock guards the counts and places, and is never held while a connection closes.
  */
 public final class Port {
     private static final Logger LOG = LoggerFactory.getLogger(Port.class);
@@ -46,7 +51,7 @@ public final class Port {
     private final FairShares<Channel> arriving;
     private final FairShares<Channel> open;
     private final Set<Channel> ownSockets = ConcurrentHashMap.newKeySet();
-    private Consumer<AuditEvent> audit = event -> {};
+    private volatile Consumer<AuditEvent> audit = event -> {};
     private int plainConnections;
     private int tlsConnections;
     private long failedHandshakes;
@@ -89,27 +94,31 @@ public final class Port {
 
     /** Changes the limit of open connections. Each call closes some of those beyond it. */
     public void limitTo(int maxConnections) {
-        open.setLimit(maxConnections);
-        for (int i = 0; i < MAX_CLOSED_AT_ONCE; i++) {
-            open.evict().ifPresent(this::refuseOpen);
+        List<Channel> losers = new ArrayList<>();
+        synchronized (this) {
+            open.setLimit(maxConnections);
+            for (int i = 0; i < MAX_CLOSED_AT_ONCE; i++) {
+                open.evict().ifPresent(losers::add);
+            }
         }
+        losers.forEach(this::refuseOpen);
     }
 
-    public int plainConnections() {
+    public synchronized int plainConnections() {
         return plainConnections;
     }
 
-    public int tlsConnections() {
+    public synchronized int tlsConnections() {
         return tlsConnections;
     }
 
     /** Counts failed TLS handshakes, and plain connections that the mode forbids. */
-    public long failedHandshakes() {
+    public synchronized long failedHandshakes() {
         return failedHandshakes;
     }
 
     /** Counts the connections that were closed at a limit. */
-    public long refusedConnections() {
+    public synchronized long refusedConnections() {
         return refusedConnections;
     }
 
@@ -135,9 +144,21 @@ public final class Port {
 
     private void arrive(Channel connection, Arrival arrival) {
         connection.pipeline().addFirst(arrival);
-        arriving.add(connection.remoteAddress(), connection)
-                .ifPresent(loser -> refuse(loser, arriving.limit() + " unfinished handshakes"));
-        connection.closeFuture().addListener(closed -> arriving.remove(connection));
+        place(arriving, connection).ifPresent(loser -> refuse(loser, limitOf(arriving) + " unfinished handshakes"));
+        connection.closeFuture().addListener(closed -> remove(arriving, connection));
+    }
+
+    /** Returns the connection that has lost its place for this one. */
+    private synchronized Optional<Channel> place(FairShares<Channel> places, Channel connection) {
+        return places.add(connection.remoteAddress(), connection);
+    }
+
+    private synchronized void remove(FairShares<Channel> places, Channel connection) {
+        places.remove(connection);
+    }
+
+    private synchronized int limitOf(FairShares<Channel> places) {
+        return places.limit();
     }
 
     boolean takesTls() {
@@ -158,7 +179,7 @@ public final class Port {
 
     /** Returns false if there is no place for the connection. It is closed then. */
     boolean admit(Channel connection, boolean encrypted) {
-        arriving.remove(connection);
+        remove(arriving, connection);
         if (isOwn(connection)) {
             return true;
         }
@@ -166,9 +187,9 @@ public final class Port {
             tls.notePlainText();
         }
         count(encrypted, 1);
-        open.add(connection.remoteAddress(), connection).ifPresent(this::refuseOpen);
+        place(open, connection).ifPresent(this::refuseOpen);
         connection.closeFuture().addListener(closed -> {
-            open.remove(connection);
+            remove(open, connection);
             count(encrypted, -1);
         });
         return connection.isOpen();
@@ -189,9 +210,11 @@ public final class Port {
 
     /** Counts, logs and audits a refusal, also one of another port of this process. */
     public void failed(String port, RefusedHandshake handshake) {
-        failedHandshakes++;
+        synchronized (this) {
+            failedHandshakes++;
+        }
         Optional<AuditEvent> event = handshake.event(port);
-        event.ifPresent(audit);
+        event.ifPresent(this::audit);
         warn(
                 port,
                 handshake.remote(),
@@ -200,19 +223,33 @@ public final class Port {
                                 .orElse(""));
     }
 
+    private void audit(AuditEvent event) {
+        if (loop.inEventLoop()) {
+            audit.accept(event);
+        } else {
+            loop.execute(() -> audit.accept(event));
+        }
+    }
+
     private String name() {
         return forPeers ? "peer" : "client";
     }
 
     private void refuseOpen(Channel connection) {
-        refuse(connection, open.limit() + " connections" + (forPeers ? "" : " (limits.max_connections, ulimit -n)"));
+        refuse(connection, limitOf(open) + " connections" + (forPeers ? "" : " (limits.max_connections, ulimit -n)"));
     }
 
     private void refuse(Channel connection, String limit) {
-        refusedConnections++;
+        synchronized (this) {
+            refusedConnections++;
+        }
         warn(name(), connection.remoteAddress(), "its address has the most of the " + limit + " that the port allows");
         // From here the socket closes at once. The protocol might wait for its open requests.
-        connection.pipeline().firstContext().close();
+        ChannelHandlerContext first = connection.pipeline().firstContext();
+        // The connection's own loop may just have closed it.
+        if (first != null) {
+            first.close();
+        }
     }
 
     private boolean isOwn(Channel accepted) {
@@ -222,7 +259,7 @@ public final class Port {
                         && accepted.localAddress().equals(own.remoteAddress()));
     }
 
-    private void count(boolean encrypted, int change) {
+    private synchronized void count(boolean encrypted, int change) {
         if (encrypted) {
             tlsConnections += change;
         } else {
@@ -230,7 +267,7 @@ public final class Port {
         }
     }
 
-    private void warn(String port, @Nullable SocketAddress remote, String why) {
+    private synchronized void warn(String port, @Nullable SocketAddress remote, String why) {
         long now = loop.clock().nanoTime();
         if (now - nextWarningNanos >= 0) {
             nextWarningNanos = now + WARNING_INTERVAL_NANOS;

@@ -19,20 +19,24 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Headers;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
 import java.util.Base64;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 
 /**
  * The HTTP/2 stream of a call, for two things that gRPC does not offer: to see bytes as they arrive, and to end the call
- * at once. gRPC sends a status only after all queued messages, which the client may never read. Event loop only.
+ * at once. gRPC sends a status only after all queued messages, which the client may never read.
  */
 public final class ClientStream {
+    private static final Attributes.Key<Optional<ClientStream>> HANDED_OVER = Attributes.Key.create("client stream");
+
     /** Hears of each DATA frame, whether or not the service has asked for a message. */
     public interface Arrivals {
         /**
          * Called before gRPC gets the frame.
          *
+         * @param last whether the frame ends the client's side of the stream
          * @return true if gRPC shall get a copy; the frame itself keeps the whole buffer of a socket's read alive
          */
-        boolean beforeFrame(int bytes);
+        boolean beforeFrame(ByteBuf frame, boolean last);
 
         /** Called outside of all gRPC callbacks, so it may end calls. */
         void afterFrame();
@@ -41,27 +45,54 @@ public final class ClientStream {
     private final Http2ConnectionHandler connection;
     private final ChannelHandlerContext context;
     private final int id;
+    private final Executor toSocket;
 
-    private ClientStream(Http2ConnectionHandler connection, ChannelHandlerContext context, int id) {
+    private ClientStream(Http2ConnectionHandler connection, ChannelHandlerContext context, int id, Executor toSocket) {
         this.connection = connection;
         this.context = context;
         this.id = id;
+        this.toSocket = toSocket;
     }
 
-    /** Finds the stream of the call that is starting now. It is the newest stream on the client's connection. */
+    /**
+     * Finds the stream of the call that is starting now. On the socket's loop, it is the newest stream of the client's
+     * connection. On another loop, the call must have been {@linkplain #handOver handed over}.
+     */
     public static Optional<ClientStream> ofNewCall(Attributes call, NetworkThread network) {
+        Optional<ClientStream> handedOver = call.get(HANDED_OVER);
+        if (handedOver != null) {
+            return handedOver;
+        }
         return network.accepted(call.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR), call.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
                 .map(channel -> channel.pipeline().context(Http2ConnectionHandler.class))
-                .map(context -> {
-                    Http2ConnectionHandler connection = (Http2ConnectionHandler) context.handler();
-                    return new ClientStream(
-                            connection,
-                            context,
-                            connection.connection().remote().lastStreamCreated());
+                .map(ClientStream::newestOf);
+    }
+
+    private static ClientStream newestOf(ChannelHandlerContext context) {
+        assert context.executor().inEventLoop() : "only the socket's loop knows the newest stream";
+        Http2ConnectionHandler connection = (Http2ConnectionHandler) context.handler();
+        return new ClientStream(
+                connection, context, connection.connection().remote().lastStreamCreated(), step -> {
+                    if (context.executor().inEventLoop()) {
+                        step.run();
+                    } else {
+                        context.executor().execute(step);
+                    }
                 });
     }
 
-    /** Call this while the call starts, so that no frame is missed. */
+    /**
+     * Returns the attributes with which another loop finds the stream.
+     *
+     * @param toSocket runs the end of the stream on the socket's loop, after all that the other loop has sent before
+     */
+    public static Attributes handOver(Attributes call, Optional<ClientStream> stream, Executor toSocket) {
+        return call.toBuilder()
+                .set(HANDED_OVER, stream.map(own -> new ClientStream(own.connection, own.context, own.id, toSocket)))
+                .build();
+    }
+
+    /** Call this on the socket's loop while the call starts, so that no frame is missed. */
     public void watch(Arrivals arrivals) {
         Http2FrameListener present = connection.decoder().frameListener();
         Tap tap = present instanceof Tap installed ? installed : new Tap(present, connection.connection());
@@ -71,6 +102,10 @@ public final class ClientStream {
 
     /** Drops the queued messages of both directions and sends the status. To gRPC, the call then looks cancelled. */
     public void end(StatusRuntimeException why) {
+        toSocket.execute(() -> endNow(why));
+    }
+
+    private void endNow(StatusRuntimeException why) {
         Http2Stream stream = connection.connection().stream(id);
         if (stream == null) {
             return;
@@ -125,7 +160,7 @@ public final class ClientStream {
             if (arrivals == null) {
                 return super.onDataRead(context, id, data, padding, last);
             }
-            ByteBuf frame = arrivals.beforeFrame(data.readableBytes()) ? data.copy() : data.retain();
+            ByteBuf frame = arrivals.beforeFrame(data, last) ? data.copy() : data.retain();
             try {
                 return super.onDataRead(context, id, frame, padding, last);
             } finally {

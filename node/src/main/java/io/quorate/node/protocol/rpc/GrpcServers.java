@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Configures the two gRPC servers of a node. The limits keep a client from exhausting memory or holding a dead
- * connection open (promise P9 in the README). Callbacks run directly on the event loop.
+ * connection open (promise P9 in the README). Callbacks run directly on the socket's loop.
  */
 public final class GrpcServers {
     /** The largest frame that a node sends to a peer, unless a single batch is larger. */

@@ -7,10 +7,20 @@ import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import java.net.SocketAddress;
 import java.util.Optional;
 
-/** Gives gRPC servers and channels the Netty objects that they need to run on the node's event loop. */
+/** Gives gRPC servers and channels the Netty objects that they need: those of the deciding loop, or of the I/O loops. */
 public interface NetworkThread {
-    /** A group of exactly one loop. */
+    /** The loops that own the sockets. */
     EventLoopGroup group();
+
+    /** The I/O loop that calls this; empty if the deciding loop owns the sockets. */
+    default Optional<IoLoop> currentIoLoop() {
+        return Optional.empty();
+    }
+
+    /** An I/O loop, and for the next number the next one; empty if the deciding loop owns the sockets. */
+    default Optional<IoLoop> ioLoop(int number) {
+        return Optional.empty();
+    }
 
     Class<? extends ServerChannel> serverChannelType();
 
@@ -19,6 +29,6 @@ public interface NetworkThread {
     /** The accepted connection between these addresses; empty if there is none. */
     Optional<Channel> accepted(SocketAddress local, SocketAddress remote);
 
-    /** The buffers of all sockets on this loop. */
+    /** The buffers of all sockets. */
     SocketMemory memory();
 }

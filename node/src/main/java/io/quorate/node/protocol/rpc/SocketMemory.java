@@ -9,18 +9,18 @@ import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 
 /**
- * The off-heap buffers of all sockets on one event loop. Flow control limits how much is in use.
+ * The off-heap buffers of all sockets of a node. Flow control limits how much is in use.
  *
  * <p>Memory is allocated in chunks of {@link #CHUNK_BYTES}, and an unused chunk goes back to the operating system. With
  * gRPC's default chunks of 2 MiB, nearly every batch of 1 MiB would map, zero and unmap memory.
  *
- * <p>Thread-safe, but tuned for a single thread.
+ * <p>Thread-safe. Each loop has a cache of small buffers.
  */
 public final class SocketMemory {
     /** Twice the bytes in flight to one peer, so that a chunk is rarely empty under load. */
     public static final int CHUNK_BYTES = 16 << 20;
 
-    /** One arena is enough, because a loop is one thread. Heap buffers are not pooled. */
+    /** Each further arena would hold chunks of its own. Heap buffers are not pooled. */
     private static final int DIRECT_ARENAS = 1;
 
     private static final int HEAP_ARENAS = 0;

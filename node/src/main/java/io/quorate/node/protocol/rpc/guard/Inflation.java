@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Decompresses requests that use gRPC's own gzip. A few kilobytes can cost the event loop milliseconds, and one read from
- * a socket can have hundreds of them. So the bytes beyond an ordinary ratio are limited per second. Event loop only.
+ * a socket can have hundreds of them. So the bytes beyond an ordinary ratio are limited per second. Thread-safe.
  */
 final class Inflation {
     /** A request that grows less than this is always taken. */
@@ -34,18 +34,14 @@ final class Inflation {
 
     /** @param stream gRPC's decompressing stream, which throws at the size limit of a message */
     InputStream inflate(InputStream stream, long wireBytes) throws InvalidRequestException {
-        long now = clock.nanoTime();
-        if (now - windowStartNanos >= TimeUnit.MILLISECONDS.toNanos(WINDOW_MILLIS)) {
-            windowStartNanos = now;
-            extraBytes = 0;
-        }
+        renew();
         long freeBytes = wireBytes * FREE_RATIO;
         ByteArrayOutputStream message = new ByteArrayOutputStream();
         try {
             byte[] buffer = new byte[8 << 10];
             for (int read = stream.read(buffer); read >= 0; read = stream.read(buffer)) {
                 message.write(buffer, 0, read);
-                if (message.size() > freeBytes && extraBytes >= MAX_EXTRA_BYTES) {
+                if (message.size() > freeBytes && isUsedUp()) {
                     throw new InvalidRequestException(overloaded());
                 }
             }
@@ -53,8 +49,24 @@ final class Inflation {
         } catch (IOException | StatusRuntimeException failure) {
             throw new InvalidRequestException("request", "cannot be decompressed: " + failure.getMessage());
         } finally {
-            extraBytes += Math.max(0, message.size() - freeBytes);
+            charge(Math.max(0, message.size() - freeBytes));
         }
+    }
+
+    private synchronized void renew() {
+        long now = clock.nanoTime();
+        if (now - windowStartNanos >= TimeUnit.MILLISECONDS.toNanos(WINDOW_MILLIS)) {
+            windowStartNanos = now;
+            extraBytes = 0;
+        }
+    }
+
+    private synchronized boolean isUsedUp() {
+        return extraBytes >= MAX_EXTRA_BYTES;
+    }
+
+    private synchronized void charge(long bytes) {
+        extraBytes += bytes;
     }
 
     private static Refusal overloaded() {

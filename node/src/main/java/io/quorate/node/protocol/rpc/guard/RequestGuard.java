@@ -10,6 +10,8 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
@@ -17,8 +19,10 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
 import io.quorate.node.protocol.rpc.ClientStream;
 import io.quorate.node.protocol.rpc.ErrorMapping;
+import io.quorate.node.protocol.rpc.IoLoop;
 import io.quorate.node.protocol.rpc.NetworkThread;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.node.seam.Clock;
@@ -26,26 +30,38 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Stands between the sockets of one port and its services, and parses their requests within limits. gRPC would parse a
- * request before any interceptor runs, and could not refuse it with a reason. Event loop only.
+ * request before any interceptor runs, and could not refuse it with a reason.
+ *
+ * <p>The socket's loop counts and parses. The server's other interceptors and the services run on the deciding loop.
  */
 public final class RequestGuard {
     /** Above the limits of the services, which name the field that has too many elements. */
     private static final int MAX_PARTS = 1 << 16;
 
+    /** A peer's stream asks for this many frames at once, so it needs no room of {@link ReadAhead}. */
+    private static final int PEER_FRAMES_AHEAD = 64;
+
+    /** The objects of a request that has no content. */
+    private static final int REQUEST_BYTES = 256;
+
     private final NettyServerBuilder server;
     private final NetworkThread network;
     private final Inflation inflation;
+    private final AtomicLong bytesAhead = new AtomicLong();
 
+    /** Add the server's interceptors first. A later one would run before the guard, on the socket's loop. */
     public RequestGuard(NettyServerBuilder server, NetworkThread network, Clock clock, long maxUnfinishedBytes) {
-        this.server = server.addStreamTracerFactory(new UnfinishedRequests(maxUnfinishedBytes));
+        this.server = server.addStreamTracerFactory(new UnfinishedRequests(maxUnfinishedBytes))
+                .intercept(new Entrance());
         this.network = network;
         this.inflation = new Inflation(clock);
     }
 
-    /** Adds a service to the server. The service's own interceptors see parsed requests; those of the server do not. */
+    /** Adds a service to the server. The service's own interceptors see its requests; those of the server see wrappers. */
     public void addService(ServerServiceDefinition service) {
         add(service, false);
     }
@@ -76,30 +92,82 @@ public final class RequestGuard {
         server.addService(guarded.build());
     }
 
-    private <Q, P> ServerMethodDefinition<InputStream, P> guard(ServerMethodDefinition<Q, P> method, boolean forPeers) {
+    private <Q, P> ServerMethodDefinition<Parsed<Q>, P> guard(ServerMethodDefinition<Q, P> method, boolean forPeers) {
         MethodDescriptor<Q, P> typed = method.getMethodDescriptor();
+        Parser<Q> parser = new Parser<>((PrototypeMarshaller<Q>) typed.getRequestMarshaller());
         return ServerMethodDefinition.create(
-                typed.toBuilder(new Unparsed(), typed.getResponseMarshaller()).build(), (raw, headers) -> {
+                typed.toBuilder(parser, typed.getResponseMarshaller()).build(), (raw, headers) -> {
                     TypedCall<Q, P> call = TypedCall.of(raw, typed);
-                    Optional<ClientStream> stream = ClientStream.ofNewCall(raw.getAttributes(), network);
-                    stream.ifPresent(open -> open.watch(UnfinishedRequests.upload()));
-                    GuardedListener<Q> listener = new GuardedListener<>(
+                    return new GuardedListener<>(
                             call, method.getServerCallHandler().startCall(call, headers), forPeers);
-                    listener.upload.whenEvicted(refusal -> listener.refuse(refusal, stream));
-                    return listener;
                 });
     }
 
-    /** Hands on gRPC's stream, which stays open until the listener has returned. */
-    private static final class Unparsed implements MethodDescriptor.Marshaller<InputStream> {
+    /** Earlier requests of a stream may still take effect, so its client must not be invited to repeat them. */
+    private static StatusRuntimeException statusOf(Refusal refusal, MethodDescriptor<?, ?> method) {
+        return !method.getType().clientSendsOneMessage() && refusal.retryMayHelp(true)
+                ? ErrorMapping.brokenOff(refusal)
+                : ErrorMapping.toStatus(refusal);
+    }
+
+    /** Starts to count the bytes of a call, and takes the call to the deciding loop. Socket's loop only. */
+    private final class Entrance implements ServerInterceptor {
         @Override
-        public InputStream stream(InputStream message) {
-            return message;
+        public <Q, P> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
+            Optional<ClientStream> stream = ClientStream.ofNewCall(call.getAttributes(), network);
+            UnfinishedRequests.Upload upload = UnfinishedRequests.upload();
+            stream.ifPresent(
+                    open -> upload.whenEvicted(refusal -> open.end(statusOf(refusal, call.getMethodDescriptor()))));
+            Optional<IoLoop> io = network.currentIoLoop();
+            if (io.isEmpty()) {
+                stream.ifPresent(open -> open.watch(upload));
+                return next.startCall(call, headers);
+            }
+            boolean single = call.getMethodDescriptor().getType().clientSendsOneMessage();
+            ReadAhead requests = new ReadAhead(upload, bytesAhead, single, call::request);
+            stream.ifPresent(open -> open.watch(requests));
+            return new HandedCall<>(
+                            io.get(),
+                            call,
+                            stream,
+                            requests,
+                            request -> REQUEST_BYTES + ((Parsed<?>) request).heapBytes())
+                    .start(next, headers);
+        }
+    }
+
+    /** A request, or the reason why it was not parsed. */
+    private record Parsed<Q>(Result<Q> request, long heapBytes) {}
+
+    /** gRPC calls it on the socket's loop, in the context of the call. */
+    private final class Parser<Q> implements MethodDescriptor.Marshaller<Parsed<Q>> {
+        private final PrototypeMarshaller<Q> type;
+
+        private Parser(PrototypeMarshaller<Q> type) {
+            this.type = type;
         }
 
         @Override
-        public InputStream parse(InputStream stream) {
-            return stream;
+        public InputStream stream(Parsed<Q> request) {
+            throw new UnsupportedOperationException("a server sends no requests");
+        }
+
+        @Override
+        public Parsed<Q> parse(InputStream stream) {
+            UnfinishedRequests.Upload upload = UnfinishedRequests.upload();
+            long wireBytes = upload.release();
+            if (upload.acceptedPeer) {
+                return new Parsed<>(new Result.Ok<>(type.parse(stream)), wireBytes);
+            }
+            try {
+                RequestParser parser = new RequestParser(MAX_PARTS);
+                InputStream bytes = stream instanceof KnownLength ? stream : inflation.inflate(stream, wireBytes);
+                Message request = parser.parse((Message) requireNonNull(type.getMessagePrototype()), bytes);
+                return new Parsed<>(new Result.Ok<>(type.getMessageClass().cast(request)), parser.heapBytes());
+            } catch (InvalidRequestException invalid) {
+                return new Parsed<>(new Result.Refused<>(invalid.refusal()), 0);
+            }
         }
     }
 
@@ -115,7 +183,7 @@ public final class RequestGuard {
         }
 
         @SuppressWarnings("unchecked") // Only the descriptor of a call depends on the type of its requests.
-        static <Q, P> TypedCall<Q, P> of(ServerCall<InputStream, P> raw, MethodDescriptor<Q, P> method) {
+        static <Q, P> TypedCall<Q, P> of(ServerCall<Parsed<Q>, P> raw, MethodDescriptor<Q, P> method) {
             return new TypedCall<>((ServerCall<Q, P>) raw, method);
         }
 
@@ -148,74 +216,47 @@ public final class RequestGuard {
         }
     }
 
-    private final class GuardedListener<Q> extends ServerCall.Listener<InputStream> {
+    private static final class GuardedListener<Q> extends ServerCall.Listener<Parsed<Q>> {
         private final UnfinishedRequests.Upload upload = UnfinishedRequests.upload();
         private final TypedCall<Q, ?> call;
-        private final PrototypeMarshaller<Q> type;
-        private final boolean singleRequest;
         private final boolean forPeers;
         private ServerCall.Listener<Q> service;
 
         private GuardedListener(TypedCall<Q, ?> call, ServerCall.Listener<Q> service, boolean forPeers) {
             this.call = call;
-            this.type = (PrototypeMarshaller<Q>) call.method.getRequestMarshaller();
-            this.singleRequest = call.method.getType().clientSendsOneMessage();
             this.service = service;
             this.forPeers = forPeers;
         }
 
         @Override
-        public void onMessage(InputStream stream) {
-            long wireBytes = upload.release();
+        public void onMessage(Parsed<Q> parsed) {
             if (call.closed) {
                 return;
             }
-            if (isAcceptedPeer()) {
-                service.onMessage(type.parse(stream));
-                return;
-            }
-            try {
-                RequestParser parser = new RequestParser(MAX_PARTS);
-                InputStream bytes = stream instanceof KnownLength ? stream : inflation.inflate(stream, wireBytes);
-                Message request = parser.parse((Message) requireNonNull(type.getMessagePrototype()), bytes);
-                upload.parsedBytes = parser.heapBytes();
-                service.onMessage(type.getMessageClass().cast(request));
-                if (isAcceptedPeer()) {
-                    upload.close();
-                }
-            } catch (InvalidRequestException invalid) {
-                refuse(invalid.refusal(), Optional.empty());
+            upload.parsedBytes = parsed.heapBytes();
+            parsed.request().ifOkOrElse(service::onMessage, this::refuse);
+            if (forPeers && call.answered && !call.closed && !upload.acceptedPeer) {
+                upload.close();
+                upload.acceptedPeer = true;
+                call.request(PEER_FRAMES_AHEAD);
             }
         }
 
-        private boolean isAcceptedPeer() {
-            return forPeers && call.answered && !call.closed;
-        }
-
-        /**
-         * Ends the call. To its service, the call looks cancelled.
-         *
-         * @param stream if present, the status does not wait behind responses that the client has not read
-         */
-        private void refuse(Refusal refusal, Optional<ClientStream> stream) {
-            // Earlier requests of a stream may still take effect, so its client must not be invited to repeat them.
-            StatusRuntimeException status = !singleRequest && refusal.retryMayHelp(true)
-                    ? ErrorMapping.brokenOff(refusal)
-                    : ErrorMapping.toStatus(refusal);
+        /** Ends the call. To its service, the call looks cancelled. */
+        private void refuse(Refusal refusal) {
+            StatusRuntimeException status = statusOf(refusal, call.method);
             ServerCall.Listener<Q> cancelled = service;
             service = new ServerCall.Listener<>() {};
-            if (stream.isPresent()) {
-                call.closed = true;
-                stream.get().end(status);
-            }
             call.close(status.getStatus(), requireNonNull(status.getTrailers()));
             cancelled.onCancel();
         }
 
+        /** A single request is served only now. Another loop may just have refused it, and then it must have no effect. */
         @Override
         public void onHalfClose() {
-            upload.close();
-            service.onHalfClose();
+            if (upload.close()) {
+                service.onHalfClose();
+            }
         }
 
         @Override
@@ -225,13 +266,11 @@ public final class RequestGuard {
 
         @Override
         public void onComplete() {
-            upload.close();
             service.onComplete();
         }
 
         @Override
         public void onCancel() {
-            upload.close();
             service.onCancel();
         }
     }

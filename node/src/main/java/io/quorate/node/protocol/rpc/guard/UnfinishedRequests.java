@@ -4,10 +4,13 @@ package io.quorate.node.protocol.rpc.guard;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.protocol.rpc.ClientStream;
 import java.util.LinkedHashSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -17,14 +20,14 @@ import java.util.function.Consumer;
  * keeps a whole flow-control window for each stream whose service asks for no more messages.
  *
  * <p>Above the limit, the calls that have been silent for the longest time are ended. So stalled clients cannot keep
- * others out. Event loop only.
+ * others out. All loops of a port share the limit, under the lock of this object.
  */
 final class UnfinishedRequests extends ServerStreamTracer.Factory {
     private static final Context.Key<Upload> UPLOAD = Context.key("upload");
     private static final long RETRY_MILLIS = 1_000;
 
     /** The flag and the length in front of each gRPC message. */
-    private static final int PREFIX_BYTES = 5;
+    static final int PREFIX_BYTES = 5;
 
     /** The objects that keep one frame. */
     private static final int FRAME_OVERHEAD_BYTES = 128;
@@ -58,28 +61,41 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
         return new Upload();
     }
 
-    /** Never ends the last holder, so that the largest request can pass. */
+    /** Ends calls outside the lock, because their services may run at once. */
     private void makeRoom() {
-        while (usedBytes > limitBytes && holders.size() > 1) {
-            Upload stalest = holders.iterator().next();
-            Refusal refusal = Refusal.of(
-                            Reason.OVERLOADED,
-                            "unfinished requests take " + usedBytes + " bytes on this node, and the limit is "
-                                    + limitBytes
-                                    + "; this one has been silent for the longest time, so send it again in one go")
-                    .retryAfter(RETRY_MILLIS);
-            stalest.close();
-            stalest.end.accept(refusal);
+        for (Optional<Runnable> end = evict(); end.isPresent(); end = evict()) {
+            end.get().run();
         }
     }
 
-    /** The bytes that one call has received and that its service has not got yet. */
+    /** Returns the step that ends a call, if one must end. That is never the last holder, so the largest request passes. */
+    private synchronized Optional<Runnable> evict() {
+        if (usedBytes <= limitBytes || holders.size() <= 1) {
+            return Optional.empty();
+        }
+        Upload stalest = holders.iterator().next();
+        Refusal refusal = Refusal.of(
+                        Reason.OVERLOADED,
+                        "unfinished requests take " + usedBytes + " bytes on this node, and the limit is "
+                                + limitBytes
+                                + "; this one has been silent for the longest time, so send it again in one go")
+                .retryAfter(RETRY_MILLIS);
+        stalest.evicted = true;
+        stalest.close();
+        return Optional.of(() -> stalest.end.accept(refusal));
+    }
+
+    /** The bytes that one call has received and that have not been parsed yet. */
     final class Upload extends ServerStreamTracer implements ClientStream.Arrivals {
-        /** The heap of the last request that the service has got. It does not count towards the limit. */
+        /** The heap of the last request that the service has got. It does not count towards the limit. Deciding loop only. */
         long parsedBytes;
 
+        /** Whether this is the stream of a peer whose hello was accepted. */
+        volatile boolean acceptedPeer;
+
         private Consumer<Refusal> end = refusal -> {};
-        private boolean closed;
+        private volatile boolean closed;
+        private boolean evicted;
 
         /** The bytes that wait, and the memory that is counted for them. */
         private long waitingBytes;
@@ -89,39 +105,55 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
         /** The part of the next message that gRPC has taken from the frames. */
         private long messageBytes;
 
-        /** @param end ends the call and frees its bytes */
+        /** @param end ends the call and frees its bytes; any loop may run it */
         void whenEvicted(Consumer<Refusal> end) {
             this.end = end;
         }
 
         @Override
-        public boolean beforeFrame(int bytes) {
-            if (closed) {
-                return false;
+        public boolean beforeFrame(ByteBuf frame, boolean last) {
+            int bytes = frame.readableBytes();
+            synchronized (UnfinishedRequests.this) {
+                if (closed) {
+                    return false;
+                }
+                waitingBytes += bytes;
+                hold(heldBytes + bytes + FRAME_OVERHEAD_BYTES);
+                return bytes < MIN_SHARED_FRAME_BYTES || usedBytes > MAX_BYTES_WHILE_SHARING;
             }
-            waitingBytes += bytes;
-            hold(heldBytes + bytes + FRAME_OVERHEAD_BYTES);
-            return bytes < MIN_SHARED_FRAME_BYTES || usedBytes > MAX_BYTES_WHILE_SHARING;
         }
 
         @Override
         public void afterFrame() {
-            makeRoom();
+            if (!closed) {
+                makeRoom();
+            }
         }
 
-        /** Stops counting the message that the service gets now. Returns its size on the wire. */
+        /** Stops counting the message that is parsed now. Returns its size on the wire. */
         long release() {
             long released = messageBytes;
             messageBytes = 0;
-            long left = Math.max(0, waitingBytes - PREFIX_BYTES - released);
-            hold(left == 0 ? 0 : heldBytes * left / waitingBytes);
-            waitingBytes = left;
+            synchronized (UnfinishedRequests.this) {
+                long left = closed ? 0 : Math.max(0, waitingBytes - PREFIX_BYTES - released);
+                hold(left == 0 ? 0 : heldBytes * left / waitingBytes);
+                waitingBytes = left;
+            }
             return released;
         }
 
-        void close() {
-            closed = true;
-            hold(0);
+        /** Stops counting. Returns false if the call was evicted, although its end may still be on the way. */
+        boolean close() {
+            synchronized (UnfinishedRequests.this) {
+                closed = true;
+                hold(0);
+                return !evicted;
+            }
+        }
+
+        @Override
+        public void streamClosed(Status status) {
+            close();
         }
 
         private void hold(long bytes) {

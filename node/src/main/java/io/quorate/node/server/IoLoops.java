@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server;
+
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
+import io.grpc.netty.shaded.io.netty.channel.SingleThreadEventLoop;
+import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+import io.quorate.node.protocol.rpc.IoLoop;
+import io.quorate.node.protocol.rpc.NetworkThread;
+import io.quorate.node.protocol.rpc.SocketMemory;
+import java.net.SocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** The threads that own a node's sockets in place of the deciding loop. A connection stays on one of them. */
+final class IoLoops implements NetworkThread {
+    /** The input that may wait for the deciding loop. Each I/O loop has an equal share. */
+    static final long MAX_WAITING_BYTES = 16 << 20;
+
+    /**
+     * An I/O loop stops when the deciding loop has left its input for this long. It would otherwise go on answering the
+     * pings of HTTP/2, and the peers and clients of a node that hangs would keep their connections for ever.
+     */
+    static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final NettyEventLoop deciding;
+    private final NettyEventLoop.Loops group;
+    private final List<IoLoop> loops = new ArrayList<>();
+
+    /**
+     * @param prefix the names of the threads, without their numbers
+     * @param onUncaught receives exceptions from tasks
+     */
+    IoLoops(String prefix, int count, NettyEventLoop deciding, Consumer<Throwable> onUncaught) {
+        this.deciding = deciding;
+        this.group = new NettyEventLoop.Loops(count, ServerThreads.forLoops(prefix));
+        SingleThreadEventLoop decider = (SingleThreadEventLoop) deciding.group().next();
+        Crossing.Limits input = new Crossing.Limits(MAX_WAITING_BYTES / count, STALL_NANOS);
+        for (EventExecutor executor : group) {
+            SingleThreadEventLoop own = (SingleThreadEventLoop) executor;
+            loops.add(new Member(
+                    own,
+                    new Crossing(own, decider, input, onUncaught),
+                    new Crossing(decider, own, Crossing.Limits.NONE, onUncaught)));
+        }
+    }
+
+    @Override
+    public EventLoopGroup group() {
+        return group;
+    }
+
+    @Override
+    public Optional<IoLoop> currentIoLoop() {
+        for (IoLoop loop : loops) {
+            if (loop.inEventLoop()) {
+                return Optional.of(loop);
+            }
+        }
+        throw new IllegalStateException(Thread.currentThread().getName() + " is no I/O loop");
+    }
+
+    @Override
+    public Optional<IoLoop> ioLoop(int number) {
+        return Optional.of(loops.get(Math.floorMod(number, loops.size())));
+    }
+
+    @Override
+    public Class<? extends ServerChannel> serverChannelType() {
+        return deciding.serverChannelType();
+    }
+
+    @Override
+    public Class<? extends Channel> channelType() {
+        return deciding.channelType();
+    }
+
+    @Override
+    public Optional<Channel> accepted(SocketAddress local, SocketAddress remote) {
+        return group.accepted(local, remote);
+    }
+
+    /** All loops share one pool, so that the node's off-heap memory does not grow with their number. */
+    @Override
+    public SocketMemory memory() {
+        return deciding.memory();
+    }
+
+    /** Closes the remaining sockets and ends the threads. Returns false on a timeout. */
+    boolean close(long time, TimeUnit unit) throws InterruptedException {
+        return group.shutdownGracefully(0, time, unit).await(time, unit);
+    }
+
+    private record Member(SingleThreadEventLoop group, Crossing in, Crossing out) implements IoLoop {
+        @Override
+        public boolean inEventLoop() {
+            return group.inEventLoop();
+        }
+
+        @Override
+        public void toSocket(Runnable task) {
+            out.add(task);
+        }
+
+        @Override
+        public void toDeciding(Runnable task) {
+            in.add(task);
+        }
+
+        @Override
+        public void toDeciding(long heapBytes, Runnable task) {
+            in.add(heapBytes, task);
+        }
+    }
+}

@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.node.config.ThreadsConfig;
+import io.quorate.node.door.stream.UnreadBudget;
+import io.quorate.node.protocol.rpc.GrpcServers;
+import io.quorate.node.protocol.rpc.guard.RequestGuard;
+import io.quorate.node.testing.Await;
+import io.quorate.v1.AppendSessionBatch;
+import io.quorate.v1.AppendSessionRequest;
+import io.quorate.v1.AppendSessionResponse;
+import io.quorate.v1.GetTailRequest;
+import io.quorate.v1.GetTailResponse;
+import io.quorate.v1.LogServiceGrpc;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@DisplayName("A port with I/O loops")
+@Timeout(60)
+class IoLoopsTest {
+    private static final int MIB = 1 << 20;
+
+    private final List<Throwable> fatal = new CopyOnWriteArrayList<>();
+    private final NettyEventLoop loop = new NettyEventLoop("deciding", fatal::add);
+    private final IoLoops io = new IoLoops("port-io-", 4, loop, fatal::add);
+    private final Sessions sessions = new Sessions();
+    private final CompletableFuture<Void> released = new CompletableFuture<>();
+    private Server server;
+    private ManagedChannel channel;
+
+    @BeforeEach
+    void start() throws IOException {
+        NettyServerBuilder builder = GrpcServers.forClients(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                InsecureServerCredentials.create(),
+                io,
+                MIB,
+                new UnreadBudget(MIB, loop));
+        new RequestGuard(builder, io, loop.clock(), 64 * MIB).addService(sessions.bindService());
+        server = builder.build().start();
+        channel = ServerCluster.connect(server.getPort());
+    }
+
+    @AfterEach
+    void stop() throws InterruptedException {
+        released.complete(null);
+        channel.shutdownNow();
+        server.shutdownNow().awaitTermination();
+        assertTrue(io.close(5, TimeUnit.SECONDS));
+        loop.close(Duration.ofSeconds(5));
+        assertEquals(List.of(), fatal);
+    }
+
+    @Test
+    @DisplayName("gives the service only the requests that it asks for: at once, in order, and on the deciding loop")
+    void demand() {
+        var client = send(3, 10);
+        client.onCompleted();
+        awaitArrival();
+        assertEquals(List.of(), sessions.events);
+
+        assertEquals(List.of("0", "1"), request(2));
+        assertEquals(List.of("0", "1", "2", "completed"), request(1));
+        assertEquals(Set.of("deciding"), sessions.threads);
+    }
+
+    @Test
+    @DisplayName("serves no request of a call after its cancellation")
+    void cancelled() {
+        var client = send(3, 10);
+        awaitArrival();
+
+        client.cancel("the test", null);
+
+        Await.until("the cancellation", () -> !sessions.events.isEmpty());
+        assertEquals(List.of("cancelled"), request(3));
+    }
+
+    @Test
+    @DisplayName("holds back a client whose service takes nothing, and then delivers all")
+    void backPressure() {
+        var client = send(24, MIB);
+        awaitArrival();
+        assertFalse(client.isReady());
+
+        request(24);
+
+        Await.until("all requests", () -> sessions.events.size() == 24);
+        assertEquals(IntStream.range(0, 24).mapToObj(String::valueOf).toList(), sessions.events);
+    }
+
+    @Test
+    @DisplayName("stops serving its sockets while the deciding loop hangs, and goes on afterwards")
+    void stalled() {
+        var client = send(0, 0);
+        awaitArrival();
+        request(Integer.MAX_VALUE);
+        List<Thread> threads = Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().startsWith("port-io-"))
+                .toList();
+
+        loop.execute(released::join);
+
+        Await.until("an I/O loop that waits", () -> {
+            client.onNext(batch(0, 0));
+            return threads.stream().anyMatch(thread -> thread.getState() == Thread.State.TIMED_WAITING);
+        });
+        released.complete(null);
+        client.onCompleted();
+        Await.until("the end of the call", () -> sessions.events.contains("completed"));
+    }
+
+    @Test
+    @DisplayName("is the default from four processors on")
+    void defaults() {
+        assertEquals(
+                List.of(0, 0, 2, 4, 8, 8),
+                IntStream.of(1, 3, 4, 9, 16, 128)
+                        .mapToObj(ThreadsConfig::defaultIoLoops)
+                        .toList());
+    }
+
+    private ClientCallStreamObserver<AppendSessionRequest> send(int requests, int bytes) {
+        var client = LogServiceGrpc.newStub(channel).appendSession(new StreamObserver<>() {
+            @Override
+            public void onNext(AppendSessionResponse response) {}
+
+            @Override
+            public void onError(Throwable cause) {}
+
+            @Override
+            public void onCompleted() {}
+        });
+        IntStream.range(0, requests).forEach(id -> client.onNext(batch(id, bytes)));
+        return (ClientCallStreamObserver<AppendSessionRequest>) client;
+    }
+
+    private static AppendSessionRequest batch(int id, int bytes) {
+        return AppendSessionRequest.newBuilder()
+                .setBatch(
+                        AppendSessionBatch.newBuilder().setRequestId(id).setBatch(ByteString.copyFrom(new byte[bytes])))
+                .build();
+    }
+
+    /** The second call on the same connection leaves after all that flow control had allowed before the first. */
+    private void awaitArrival() {
+        sessions.call.join();
+        for (int i = 0; i < 2; i++) {
+            LogServiceGrpc.newBlockingStub(channel).getTail(GetTailRequest.getDefaultInstance());
+        }
+    }
+
+    /** Returns the events that the service has got when its demand returns. */
+    private List<String> request(int requests) {
+        return CompletableFuture.supplyAsync(
+                        () -> {
+                            sessions.call.join().request(requests);
+                            return List.copyOf(sessions.events);
+                        },
+                        loop)
+                .join();
+    }
+
+    private static final class Sessions extends LogServiceGrpc.LogServiceImplBase
+            implements StreamObserver<AppendSessionRequest> {
+        final CompletableFuture<ServerCallStreamObserver<AppendSessionResponse>> call = new CompletableFuture<>();
+        final List<String> events = new CopyOnWriteArrayList<>();
+        final Set<String> threads = ConcurrentHashMap.newKeySet();
+
+        @Override
+        public StreamObserver<AppendSessionRequest> appendSession(StreamObserver<AppendSessionResponse> client) {
+            var started = (ServerCallStreamObserver<AppendSessionResponse>) client;
+            started.disableAutoRequest();
+            call.complete(started);
+            return this;
+        }
+
+        @Override
+        public void getTail(GetTailRequest request, StreamObserver<GetTailResponse> client) {
+            client.onNext(GetTailResponse.getDefaultInstance());
+            client.onCompleted();
+        }
+
+        @Override
+        public void onNext(AppendSessionRequest request) {
+            note(String.valueOf(request.getBatch().getRequestId()));
+        }
+
+        @Override
+        public void onError(Throwable cause) {
+            note("cancelled");
+        }
+
+        @Override
+        public void onCompleted() {
+            note("completed");
+        }
+
+        private void note(String event) {
+            threads.add(Thread.currentThread().getName());
+            events.add(event);
+        }
+    }
+}
