@@ -345,6 +345,7 @@ final class AdmittedNode {
                 node -> peers.isUp(node) ? guard.asking(node) : Optional.empty(),
                 prng.split(),
                 settings.maxTopicBatchBytes(),
+                settings.replaceVoterAfterMillis(),
                 log.state(),
                 (machine, listener) -> new Replica(context, GroupName.METADATA, log, cores, machine, listener),
                 follower);

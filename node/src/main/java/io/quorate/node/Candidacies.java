@@ -12,6 +12,7 @@ import io.quorate.node.cluster.admission.PeerRecords;
 import io.quorate.node.cluster.admission.Recognition;
 import io.quorate.node.cluster.admission.SecondCluster;
 import io.quorate.node.cluster.admission.Superseded;
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.hosting.GroupDirectories;
@@ -87,8 +88,12 @@ final class Candidacies {
 
     private Admission newAdmission() {
         return new Admission(
-                settings.nodeId(), settings.joins(), configuredNodes(), directory.incarnation(), () -> records.get()
-                        .met());
+                settings.nodeId(),
+                settings.joins(),
+                configuredNodes(),
+                MetadataLimits.MAX_FOUNDERS,
+                directory.incarnation(),
+                () -> records.get().met());
     }
 
     Recognition newRecognition(OwnStamps stamps, Contacts contacts) {

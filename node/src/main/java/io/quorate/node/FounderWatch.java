@@ -80,7 +80,7 @@ final class FounderWatch {
 
     /** @param lacking the members that this node's configuration does not name */
     void onUnconfigured(List<NodeId> lacking) {
-        if (settings.joins() || lacking.isEmpty()) {
+        if (!settings.mayFound() || lacking.isEmpty()) {
             warnings.clear(UNCONFIGURED);
         } else {
             warnings.raise(

@@ -3,6 +3,7 @@ package io.quorate.node;
 
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.cluster.coordinator.GroupSettings;
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.replication.disk.DiskLimits;
 import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.node.seam.FileRoom;
@@ -33,6 +34,7 @@ import java.util.SortedMap;
  * @param groups the times and sizes of consumer groups
  * @param kafkaAddress the address (host:port) that this node announces for Kafka's clients; empty if that port is off
  * @param zone this node's zone; empty if it has none
+ * @param replaceVoterAfterMillis how long a voter of the registry may be absent before a learner gets its vote
  */
 public record NodeSettings(
         String clusterId,
@@ -53,7 +55,8 @@ public record NodeSettings(
         FileRoom fileRoom,
         GroupSettings groups,
         String kafkaAddress,
-        String zone) {
+        String zone,
+        int replaceVoterAfterMillis) {
     /** Leaves room for the rest of a message within the 4 MiB that gRPC clients accept by default. */
     public static final int DEFAULT_MAX_BATCH_BYTES = (4 << 20) - (64 << 10);
 
@@ -62,6 +65,7 @@ public record NodeSettings(
     public static final long DEFAULT_MAX_TAIL_BYTES = 64 << 20;
     public static final long DEFAULT_MAX_UNREAD_BYTES = 128 << 20;
     public static final long DEFAULT_MAX_EVENT_BYTES = 4 << 20;
+    public static final int DEFAULT_REPLACE_VOTER_AFTER_MILLIS = 120_000;
 
     /** Creates settings without a limit on open files, a Kafka port or a zone, and with the defaults for consumer groups. */
     public NodeSettings(
@@ -99,7 +103,8 @@ public record NodeSettings(
                 FileRoom.UNLIMITED,
                 GroupSettings.DEFAULT,
                 "",
-                "");
+                "",
+                DEFAULT_REPLACE_VOTER_AFTER_MILLIS);
     }
 
     /** Creates settings for a founder, with the defaults for tails, events and scrubbing. */
@@ -141,29 +146,38 @@ public record NodeSettings(
         return maxBatchBytes == DEFAULT_MAX_BATCH_BYTES ? LARGEST_BY_REQUEST_BYTES : maxBatchBytes;
     }
 
+    /** Whether this node takes part in founding a cluster if its disk is empty. */
+    boolean mayFound() {
+        return !joins && peerAddresses.size() <= MetadataLimits.MAX_FOUNDERS;
+    }
+
     /** Returns the address where peers reach this node (host:port). */
     String ownPeerAddress() {
         return Objects.requireNonNull(peerAddresses.get(nodeId), "the peer addresses include this node");
     }
 
     public NodeSettings with(FileRoom room) {
-        return with(peerAddresses, clientAddress, room, groups, kafkaAddress, zone);
+        return with(peerAddresses, clientAddress, room, groups, kafkaAddress, zone, replaceVoterAfterMillis);
     }
 
     public NodeSettings with(GroupSettings otherGroups) {
-        return with(peerAddresses, clientAddress, fileRoom, otherGroups, kafkaAddress, zone);
+        return with(peerAddresses, clientAddress, fileRoom, otherGroups, kafkaAddress, zone, replaceVoterAfterMillis);
     }
 
     public NodeSettings withAddresses(SortedMap<NodeId, String> peers, String client) {
-        return with(peers, client, fileRoom, groups, kafkaAddress, zone);
+        return with(peers, client, fileRoom, groups, kafkaAddress, zone, replaceVoterAfterMillis);
     }
 
     public NodeSettings withKafkaAddress(String kafka) {
-        return with(peerAddresses, clientAddress, fileRoom, groups, kafka, zone);
+        return with(peerAddresses, clientAddress, fileRoom, groups, kafka, zone, replaceVoterAfterMillis);
     }
 
     public NodeSettings withZone(String otherZone) {
-        return with(peerAddresses, clientAddress, fileRoom, groups, kafkaAddress, otherZone);
+        return with(peerAddresses, clientAddress, fileRoom, groups, kafkaAddress, otherZone, replaceVoterAfterMillis);
+    }
+
+    public NodeSettings withReplaceVoterAfter(int millis) {
+        return with(peerAddresses, clientAddress, fileRoom, groups, kafkaAddress, zone, millis);
     }
 
     private NodeSettings with(
@@ -172,7 +186,8 @@ public record NodeSettings(
             FileRoom room,
             GroupSettings otherGroups,
             String kafka,
-            String otherZone) {
+            String otherZone,
+            int voterMillis) {
         return new NodeSettings(
                 clusterId,
                 nodeId,
@@ -192,6 +207,7 @@ public record NodeSettings(
                 room,
                 otherGroups,
                 kafka,
-                otherZone);
+                otherZone,
+                voterMillis);
     }
 }

@@ -24,6 +24,7 @@ import io.quorate.node.cluster.admission.Recognition;
 import io.quorate.node.cluster.admission.Superseded;
 import io.quorate.node.cluster.leaders.Gossip;
 import io.quorate.node.cluster.metadata.Change;
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.cluster.report.Sources;
@@ -147,7 +148,7 @@ final class StartedNode implements Transport.Receiver {
         guard = new PeerGuard(
                 self,
                 records,
-                settings.joins() ? List.of() : candidacies.configuredNodes(),
+                settings.mayFound() ? candidacies.configuredNodes() : List.of(),
                 contacts::registration,
                 () -> admitted != null && admitted.hasEmptyRegistryLog(),
                 (peer, verdict) -> seams.transport().send(peer, verdict.in(lives.own())));
@@ -430,7 +431,10 @@ final class StartedNode implements Transport.Receiver {
         List<NodeId> outsiders = trust.refusing().stream()
                 .filter(peer -> guard.isUnregisteredMember(peer) && !voters.contains(peer))
                 .toList();
-        founder.onOutsiders(outsiders, records.durable().admission().getAsInt(), voters.size())
+        founder.onOutsiders(
+                        outsiders,
+                        records.durable().admission().getAsInt(),
+                        node.metadata().members().size())
                 .ifPresent(second -> {
                     if (second.lasts()) {
                         records.noteOutsiders(outsiders);
@@ -455,7 +459,7 @@ final class StartedNode implements Transport.Receiver {
         records.retry();
         security.logWarnings();
         AdmittedNode node = active();
-        lives.onRound(node != null && node.metadata().knowsLeader());
+        lives.onRound(node != null && node.metadata().knowsLeader() && hearsMostNodes());
         if (node != null) {
             node.gossipAndReconcile();
             founder.onUnconfigured(contacts.unconfigured());
@@ -465,6 +469,13 @@ final class StartedNode implements Transport.Receiver {
             PeerMessage.Status status = contacts.myself().status();
             contacts.others().forEach(peer -> seams.transport().send(peer, status));
         }
+    }
+
+    /** A few voters can elect a leader. They must not confirm a life that would stop most of the nodes. */
+    private boolean hearsMostNodes() {
+        List<NodeId> others = contacts.others();
+        return others.size() < MetadataLimits.VOTERS
+                || 2 * (others.stream().filter(peers::takesPart).count() + 1) > others.size() + 1;
     }
 
     private void runUnlessStopping(Runnable task) {

@@ -29,7 +29,7 @@ import java.util.function.ToLongFunction;
  */
 public record Membership(List<NodeId> voters, List<NodeId> outgoing, List<NodeId> learners, int version) {
     /** Limit for voters, outgoing voters and learners, each. It bounds the memory that decoding takes. */
-    public static final int MAX_NODES = 64;
+    public static final int MAX_NODES = 256;
 
     public Membership {
         voters = voters.stream().sorted().distinct().toList();

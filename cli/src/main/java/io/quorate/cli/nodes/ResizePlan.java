@@ -106,7 +106,7 @@ record ResizePlan(List<Integer> staying, SortedMap<Integer, String> added, List<
                 .findFirst();
     }
 
-    private static Optional<String> whyNotUp(DescribeClusterResponse view, Node node) {
+    private Optional<String> whyNotUp(DescribeClusterResponse view, Node node) {
         String name = "node " + node.getNodeId();
         if (node.getStanding() == NodeStanding.NODE_STANDING_ADDED) {
             // A second run keeps the address of the first, even if its --peer differs.
@@ -115,8 +115,15 @@ record ResizePlan(List<Integer> staying, SortedMap<Integer, String> added, List<
         }
         boolean takesPart = node.getState() == NodeState.NODE_STATE_UP
                 && node.getStanding() == NodeStanding.NODE_STANDING_ACTIVE
-                && view.getMetadata().getVotersList().contains(node.getNodeId());
+                && (view.getMetadata().getVotersList().contains(node.getNodeId()) || learns(view, node));
         return takesPart ? Optional.empty() : Optional.of(name + " takes no part; quorate cluster status says why");
+    }
+
+    /** In a small cluster, a learner is still to get its vote. */
+    private boolean learns(DescribeClusterResponse view, Node node) {
+        return staying.size() > MetadataLimits.VOTERS
+                && view.getMetadata().getFollowersList().stream()
+                        .anyMatch(follower -> follower.getNodeId() == node.getNodeId() && follower.getMatchIndex() > 0);
     }
 
     private static void checkFits(Topic topic, int count) {

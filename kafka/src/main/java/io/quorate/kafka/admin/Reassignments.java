@@ -89,13 +89,13 @@ record Reassignments(Protocol.Host host) {
     private static Optional<List<Integer>> targetOf(
             PartitionView partition, @Nullable List<Integer> asked, ReassignablePartitionResponse result) {
         if (asked != null) {
-            if (asked.size() <= MetadataLimits.MAX_NODES && asked.stream().allMatch(node -> node > 0)) {
+            if (asked.size() <= MetadataLimits.MAX_REPLICAS && asked.stream().allMatch(node -> node > 0)) {
                 return Optional.of(asked);
             }
             return fail(
                     result,
                     Errors.INVALID_REPLICA_ASSIGNMENT,
-                    "name up to " + MetadataLimits.MAX_NODES + " nodes, with ids of 1 or more");
+                    "name up to " + MetadataLimits.MAX_REPLICAS + " nodes, with ids of 1 or more");
         }
         if (!isMoving(partition)) {
             return fail(result, Errors.NO_REASSIGNMENT_IN_PROGRESS, "the partition is not moving");

@@ -457,13 +457,21 @@ public record ClusterView(
         }
 
         public GroupView withFollowers(List<FollowerView> those) {
+            return with(leaderId, those);
+        }
+
+        public GroupView withoutLeader() {
+            return with(0, followers);
+        }
+
+        private GroupView with(int leader, List<FollowerView> those) {
             return new GroupView(
                     groupId,
                     topic,
                     partition,
                     role,
                     generation,
-                    leaderId,
+                    leader,
                     commitIndex,
                     lastIndex,
                     highWatermark,

@@ -18,6 +18,7 @@ import static io.quorate.node.config.ValueType.oneOf;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.cluster.events.EventRing;
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.door.login.TrustedProxies;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.repair.ScrubSettings;
@@ -43,7 +44,9 @@ public final class ConfigKeys {
     static final ConfigKey<String> CLUSTER_ID =
             required("cluster.id", name(), "Name of the cluster. A data directory belongs to one cluster for ever.");
     static final ConfigKey<SortedMap<NodeId, HostPort>> CLUSTER_NODES = required(
-            "cluster.nodes", nodes(9), "Every node of the cluster, this one included, and where its peers reach it.");
+            "cluster.nodes",
+            nodes(MetadataLimits.MAX_NODES),
+            "Every node of the cluster, this one included, and where its peers reach it. A list of more than nine founds no cluster.");
     static final ConfigKey<Integer> NODE_ID =
             required("node.id", integer(1, MemberId.MAX_NODE), "Which of `cluster.nodes` this node is.");
     static final ConfigKey<String> ZONE = derived(
@@ -84,6 +87,12 @@ public final class ConfigKeys {
             20,
             "Ticks without a sign of the leader after which a follower starts an election. The actual number"
                     + " is random, from this to twice this. At least twice `raft.heartbeat_ticks`.");
+    static final ConfigKey<Integer> REPLACE_VOTER_AFTER_MS = withDefault(
+            "raft.replace_voter_after_ms",
+            millis(5_000, 86_400_000),
+            NodeSettings.DEFAULT_REPLACE_VOTER_AFTER_MILLIS,
+            "How long a [voter](../guides/zones.md#the-voters-of-the-registry) of the registry may be down before"
+                    + " another node gets its vote. Make it longer than a restart.");
     static final ConfigKey<Integer> QUIESCE_AFTER_TICKS = withDefault(
             "raft.quiesce_after_ticks",
             integer(0, 1_000_000),
@@ -383,6 +392,7 @@ public final class ConfigKeys {
             TICK_MS,
             HEARTBEAT_TICKS,
             ELECTION_TIMEOUT_TICKS,
+            REPLACE_VOTER_AFTER_MS,
             QUIESCE_AFTER_TICKS,
             LEASE_TICKS,
             MAX_APPEND_BYTES,

@@ -148,6 +148,7 @@ public record NodeConfig(
                                 config.get(ConfigKeys.SCRUB_INTERVAL_MS)),
                         config.get(ConfigKeys.JOIN))
                 .withKafkaAddress(kafkaAddress(config, advertised))
+                .withReplaceVoterAfter(config.get(ConfigKeys.REPLACE_VOTER_AFTER_MS))
                 .withZone(config.find(ConfigKeys.ZONE).orElse(""));
     }
 

@@ -104,6 +104,9 @@ public enum Feature {
      */
     LIVES(2),
 
+    /** Only a few nodes of a large cluster vote in the registry, and a cluster may have more than nine. */
+    LEARNERS(2),
+
     /** A node reports on itself to its peers. They ask each node whose release knows this feature, before it is on. */
     NODE_REPORTS(2);
 

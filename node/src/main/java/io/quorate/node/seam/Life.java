@@ -19,7 +19,7 @@ public record Life(
     /** The life with which every cluster is founded. */
     public static final Life FIRST = new Life(0, 0, 0, 0, List.of(), false);
 
-    public static final int MAX_FORMER_DISKS = 64;
+    public static final int MAX_FORMER_DISKS = 256;
 
     public Life {
         List<Long> distinct = formerDisks.stream().distinct().toList();

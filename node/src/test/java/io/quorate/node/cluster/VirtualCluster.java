@@ -51,6 +51,7 @@ final class VirtualCluster {
     static final LogStoreConfig LOG_STORE = new LogStoreConfig(256 << 10, 0, 4 << 10);
     static final DiskLimits DISK = new DiskLimits(40, 64 << 20, 16 << 20, 1_000);
     static final int HOUSEKEEPING_MILLIS = 500;
+    static final int REPLACE_VOTER_AFTER_MILLIS = 8_000;
     static final int MAX_BATCH_BYTES = 100_000;
     static final long MAX_INFLIGHT_BYTES = 200_000;
 
@@ -97,21 +98,22 @@ final class VirtualCluster {
 
     private NodeSettings settings(NodeId id, SortedMap<NodeId, String> all, boolean joins) {
         return new NodeSettings(
-                "test",
-                id,
-                all,
-                "client-" + id.value() + ":74",
-                TICK_MILLIS,
-                raft,
-                LOG_STORE,
-                disk,
-                HOUSEKEEPING_MILLIS,
-                MAX_BATCH_BYTES,
-                MAX_INFLIGHT_BYTES,
-                maxTailBytes,
-                NodeSettings.DEFAULT_MAX_EVENT_BYTES,
-                scrub,
-                joins);
+                        "test",
+                        id,
+                        all,
+                        "client-" + id.value() + ":74",
+                        TICK_MILLIS,
+                        raft,
+                        LOG_STORE,
+                        disk,
+                        HOUSEKEEPING_MILLIS,
+                        MAX_BATCH_BYTES,
+                        MAX_INFLIGHT_BYTES,
+                        maxTailBytes,
+                        NodeSettings.DEFAULT_MAX_EVENT_BYTES,
+                        scrub,
+                        joins)
+                .withReplaceVoterAfter(REPLACE_VOTER_AFTER_MILLIS);
     }
 
     /** Creates a node that is configured to join the cluster, without starting it. */

@@ -3,6 +3,7 @@ package io.quorate.sim.check;
 
 import static io.quorate.sim.invariant.Violation.require;
 
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Membership;
 import io.quorate.raft.Persist;
@@ -144,6 +145,14 @@ public final class ClusterChecker {
         return first.isEmpty() || !models.containsKey(groupId)
                 ? first
                 : models.get(groupId).membership().voters();
+    }
+
+    /** The voters, and for the registry also the learners, which stay for good. */
+    public List<NodeId> holders(long groupId) {
+        return groupId == GroupName.METADATA.groupId() && models.containsKey(groupId)
+                ? Stream.concat(replicas(groupId).stream(), models.get(groupId).membership().learners().stream())
+                        .toList()
+                : replicas(groupId);
     }
 
     public void onNodeStarted(NodeId node) {

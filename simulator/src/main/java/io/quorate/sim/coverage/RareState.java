@@ -30,6 +30,10 @@ public enum RareState {
     /** A node has learnt that it lost its disk, and is not admitted. */
     NODE_WITHOUT_MEMORY_BARRED,
     NODE_READMITTED,
+    /** A learner of the registry got the vote of another member. */
+    REGISTRY_VOTER_REPLACED,
+    /** That member was only absent, and became a learner. */
+    REPLACED_VOTER_RETURNED(2_000),
     FOREIGN_DISK_REFUSED,
     /** A node was restored from a backup and has learnt that the backup is outdated. */
     OLDER_DIRECTORY_FOUND_OUT(2_000),

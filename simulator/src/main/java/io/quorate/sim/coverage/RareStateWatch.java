@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.coverage;
 
+import io.quorate.node.cluster.metadata.MetadataLimits;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.raft.Membership;
 import io.quorate.raft.Persist;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.NodeId;
@@ -10,7 +13,9 @@ import io.quorate.sim.model.DurableImages;
 import io.quorate.sim.model.GroupModel;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Detects the {@link RareState}s of replication from messages, events, writes and the model. It never influences the
@@ -21,6 +26,8 @@ public final class RareStateWatch {
     private final Sightings sightings;
     private final MachineSegments segments;
     private final Map<Long, GroupWatch> groups = new TreeMap<>();
+    /** The members of the registry whose vote went to a learner. */
+    private final Set<NodeId> replaced = new TreeSet<>();
 
     /** Finds the segments of a log on a machine's disk. */
     public interface MachineSegments {
@@ -50,6 +57,23 @@ public final class RareStateWatch {
 
     public void onRaftEvent(NodeId node, long groupId, RaftEvent event) {
         group(groupId).ifPresent(group -> group.onRaftEvent(node, event));
+        if (groupId == GroupName.METADATA.groupId() && event instanceof RaftEvent.MembershipChanged change) {
+            onRegistryMembers(change.membership());
+        }
+    }
+
+    private void onRegistryMembers(Membership members) {
+        if (members.isJoint()
+                && members.voters().size() == MetadataLimits.VOTERS
+                && members.outgoing().size() == MetadataLimits.VOTERS
+                && !members.learners().isEmpty()) {
+            sightings.met(RareState.REGISTRY_VOTER_REPLACED);
+            members.outgoing().stream()
+                    .filter(voter -> !members.voters().contains(voter))
+                    .forEach(replaced::add);
+        } else if (members.learners().stream().anyMatch(replaced::contains)) {
+            sightings.met(RareState.REPLACED_VOTER_RETURNED);
+        }
     }
 
     public void beforePersist(NodeId node, long groupId, Persist persist) {

@@ -50,6 +50,9 @@ import org.jspecify.annotations.Nullable;
 public final class SimulatedNode {
     private static final ScrubSettings SCRUB = new ScrubSettings(1 << 20, 1_000);
     private static final int CLOCK_ORIGIN_MILLIS_MAX = 1_000_000;
+    /** Shorter than many faults, so that the voters of the registry change while they last. */
+    private static final int REPLACE_VOTER_AFTER_MILLIS = 500;
+
     private static final int FLUSH_REPORT_LATE_ONE_IN = 40;
     private static final int READ_REPORT_LATE_ONE_IN = 4;
     private static final long START_AGAIN_NANOS = 200_000_000L;
@@ -140,21 +143,22 @@ public final class SimulatedNode {
         SortedMap<NodeId, String> addresses = new TreeMap<>();
         nodes.forEach(node -> addresses.put(node, peerAddress(node)));
         return new NodeSettings(
-                "simulated",
-                id,
-                addresses,
-                "client-" + id + ":7400",
-                options.tickMillis(),
-                options.raft(),
-                options.logStore(),
-                options.diskLimits(),
-                options.housekeepingMillis(),
-                SimulationOptions.MAX_BATCH_BYTES,
-                options.maxInflightBytes(),
-                2L * options.raft().tailBytes(),
-                NodeSettings.DEFAULT_MAX_EVENT_BYTES,
-                SCRUB,
-                joins);
+                        "simulated",
+                        id,
+                        addresses,
+                        "client-" + id + ":7400",
+                        options.tickMillis(),
+                        options.raft(),
+                        options.logStore(),
+                        options.diskLimits(),
+                        options.housekeepingMillis(),
+                        SimulationOptions.MAX_BATCH_BYTES,
+                        options.maxInflightBytes(),
+                        2L * options.raft().tailBytes(),
+                        NodeSettings.DEFAULT_MAX_EVENT_BYTES,
+                        SCRUB,
+                        joins)
+                .withReplaceVoterAfter(REPLACE_VOTER_AFTER_MILLIS);
     }
 
     /** Sets the limits of consumer groups, from the next start on. */

@@ -14,6 +14,8 @@ import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.metadata.MetadataLimits;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
@@ -101,7 +103,7 @@ final class Convergence {
             if (oracle.lastIndex() == 0) {
                 missing.add("group " + oracle.groupId() + " has committed nothing yet");
             }
-            for (NodeId replica : checker.replicas(oracle.groupId())) {
+            for (NodeId replica : checker.holders(oracle.groupId())) {
                 long applied = oracle.appliedBy(replica);
                 if (applied != oracle.lastIndex()) {
                     missing.add(replica + " has applied group " + oracle.groupId() + " up to " + applied + " of "
@@ -112,6 +114,7 @@ final class Convergence {
         if (missing.isEmpty()) {
             leaders(missing);
             directories(missing);
+            voters(missing);
         }
         return missing;
     }
@@ -172,12 +175,19 @@ final class Convergence {
         }
     }
 
+    private void voters(List<String> missing) {
+        List<NodeId> voters = checker.replicas(GroupName.METADATA.groupId());
+        if (voters.size() < Math.min(MetadataLimits.VOTERS, inService().size())) {
+            missing.add("the registry has only the voters " + voters);
+        }
+    }
+
     /** Each node must have directories for exactly the groups that it replicates. */
     private void directories(List<String> missing) {
         for (SimulatedNode node : inService()) {
             List<Long> replicated = new ArrayList<>();
             for (GroupOracle oracle : checker.oracles()) {
-                if (checker.replicas(oracle.groupId()).stream()
+                if (checker.holders(oracle.groupId()).stream()
                         .anyMatch(member -> MemberId.node(member).equals(node.id()))) {
                     replicated.add(oracle.groupId());
                 }
@@ -259,7 +269,7 @@ final class Convergence {
     /** Committed entries must be on the disk of every replica, not only on a quorum. */
     private void compareDisks(Map<Long, LogEntry> settled) {
         for (GroupOracle oracle : checker.oracles()) {
-            for (NodeId replica : checker.replicas(oracle.groupId())) {
+            for (NodeId replica : checker.holders(oracle.groupId())) {
                 DurableImages.Image image = disks.of(replica, oracle.groupId())
                         .orElseThrow(() -> new Violation(
                                 Invariant.CONVERGENCE, replica + " has nothing on disk of group " + oracle.groupId()));

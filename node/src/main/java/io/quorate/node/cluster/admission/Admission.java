@@ -39,6 +39,7 @@ public final class Admission implements Candidacy {
     private final NodeId self;
     private final boolean joins;
     private final List<NodeId> founders;
+    private final int maxFounders;
     private final long incarnation;
     private final Supplier<List<NodeId>> met;
     /** The peers that know no other disk of this node. */
@@ -52,12 +53,24 @@ public final class Admission implements Candidacy {
      * @param incarnation this node's disk id
      * @param met supplies the peers that this disk has recorded
      */
-    public Admission(NodeId self, boolean joins, List<NodeId> founders, long incarnation, Supplier<List<NodeId>> met) {
+    public Admission(
+            NodeId self,
+            boolean joins,
+            List<NodeId> founders,
+            int maxFounders,
+            long incarnation,
+            Supplier<List<NodeId>> met) {
         this.met = met;
         this.self = self;
         this.joins = joins;
         this.founders = List.copyOf(founders);
+        this.maxFounders = maxFounders;
         this.incarnation = incarnation;
+    }
+
+    /** The list of a cluster that has grown may be longer than that of any founders. */
+    private boolean areTooMany() {
+        return founders.size() > maxFounders;
     }
 
     /** Whether this node is the only founder. */
@@ -99,7 +112,7 @@ public final class Admission implements Candidacy {
 
     private Optional<Admitted> decide() {
         boolean known = objections.values().stream().anyMatch(Admission::isFinal);
-        return !joins && !known && unaware.size() >= enough()
+        return !joins && !areTooMany() && !known && unaware.size() >= enough()
                 ? Optional.of(new Admitted(0, founders))
                 : Optional.empty();
     }
@@ -121,6 +134,7 @@ public final class Admission implements Candidacy {
     @Override
     public boolean isBarred() {
         return joins
+                || areTooMany()
                 || isAlone() && !met.get().isEmpty()
                 || objections.values().stream().anyMatch(Admission::isFinal);
     }
@@ -140,6 +154,11 @@ public final class Admission implements Candidacy {
         if (joins) {
             return "node " + self.value() + " waits to join; `quorate node add " + self.value()
                     + "=HOST:PORT` allows that";
+        }
+        if (areTooMany()) {
+            return "node " + self.value() + " founds no cluster, because cluster.nodes lists " + founders.size()
+                    + " nodes and at most " + maxFounders + " can found one: list fewer, and add the others"
+                    + " with `quorate node add`";
         }
         if (isAlone()) {
             return met.get().isEmpty()

@@ -122,7 +122,7 @@ public final class Lives {
     /**
      * Call it every second.
      *
-     * @param hasMajority whether the registry has a leader, which only a majority in this life can have elected
+     * @param hasMajority whether the registry has a leader, and most of the nodes are in this life
      */
     public void onRound(boolean hasMajority) {
         if (own.tentative() && hasMajority) {

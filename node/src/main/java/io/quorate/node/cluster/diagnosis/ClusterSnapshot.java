@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.diagnosis;
 
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.v1.Clock;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Disk;
@@ -107,7 +108,7 @@ public record ClusterSnapshot(
     /**
      * @param topic             empty for the metadata group
      * @param leaderId          0 if there is no leader, or it cannot be reached
-     * @param replicas          ids of the nodes with a replica
+     * @param replicas          ids of the nodes with a replica; the registry's learners are left out
      * @param live              those of them that can take part in a quorum
      * @param votersAreLive     whether most of the present voters can; a replica that still joins has no vote
      * @param failures          by node: why its replica has failed
@@ -285,12 +286,9 @@ public record ClusterSnapshot(
 
         ClusterSnapshot snapshot() {
             DescribeClusterResponse first = answers.get(0);
-            List<Integer> voters = first.getNodesList().stream()
-                    .filter(node -> node.getStanding() != NodeStanding.NODE_STANDING_ADDED)
-                    .map(Node::getNodeId)
-                    .toList();
             Partition nowhere = Partition.getDefaultInstance();
-            GroupView metadata = group("", nowhere, first.getMetadata().getGroupId(), voters, metadataClaim());
+            GroupView metadata =
+                    group("", nowhere, first.getMetadata().getGroupId(), registryVoters(), metadataClaim());
             List<GroupView> partitions = partitions();
             return new ClusterSnapshot(
                     first.getClusterId(),
@@ -299,6 +297,23 @@ public record ClusterSnapshot(
                     metadata,
                     partitions,
                     Upgrade.of(answers));
+        }
+
+        /** All nodes of a small cluster, even those that still wait for their vote. Else the newest log names them. */
+        private List<Integer> registryVoters() {
+            List<Integer> nodes = answers.get(0).getNodesList().stream()
+                    .filter(node -> node.getStanding() != NodeStanding.NODE_STANDING_ADDED)
+                    .map(Node::getNodeId)
+                    .toList();
+            return answers.stream()
+                    .map(DescribeClusterResponse::getMetadata)
+                    .filter(group -> nodes.size() > MetadataLimits.VOTERS
+                            && group.getLastIndex() > 0
+                            && group.getVotersCount() > 0)
+                    .max(Comparator.comparingLong(Group::getLastGeneration).thenComparingLong(Group::getLastIndex))
+                    .map(group ->
+                            group.getVotersList().stream().distinct().sorted().toList())
+                    .orElse(nodes);
         }
 
         private State stateOf(int id) {

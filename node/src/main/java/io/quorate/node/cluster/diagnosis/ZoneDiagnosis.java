@@ -190,6 +190,9 @@ public final class ZoneDiagnosis {
                     return "`quorate rebalance` spreads the replicas over the zones";
                 }
             }
+            if (group.topic().isEmpty() && zones.canSurvive(holders, copies)) {
+                return "the registry spreads its voters by itself, once the nodes have been up for a while";
+            }
             return "add or move nodes until each zone has fewer than half of them";
         }
     }

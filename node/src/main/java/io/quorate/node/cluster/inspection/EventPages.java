@@ -36,7 +36,9 @@ public final class EventPages {
     /** Each node sends this many events for a row, since many may fold into one. */
     private static final int EVENTS_PER_ROW = 10;
 
-    private static final int MAX_CURSOR_CHARS = 1_000;
+    /** Room for a place of each node. */
+    private static final int MAX_CURSOR_CHARS = 4_000;
+
     private static final Pattern PLACE = Pattern.compile("(\\d{1,5})-(\\d{1,18})");
 
     private final Rounds rounds;

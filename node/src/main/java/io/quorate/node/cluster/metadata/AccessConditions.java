@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.node.api.ClusterView.FollowerView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.feature.Feature;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
@@ -69,9 +71,19 @@ final class AccessConditions {
                 .map(node -> mayStayOpen(node.value(), "is not in contact", "start it or remove it"));
         // An earlier leader may have sent its entries before the users were committed.
         long needed = proofIndex == 0 ? 0 : Math.max(proofIndex, replica.core().leadershipStartIndex());
-        Stream<Refusal> behind = replica.view(0).followers().stream()
-                .filter(follower -> follower.matchIndex() < needed)
-                .map(follower -> mayStayOpen(follower.nodeId(), "has not stored the users", "let it catch up")
+        List<FollowerView> followers = replica.view(0).followers();
+        // A node that gives up its vote is no follower for a moment.
+        Stream<Integer> unfollowed = members()
+                .filter(node ->
+                        needed > 0 && !node.equals(MemberId.node(replica.core().self())))
+                .map(NodeId::value)
+                .filter(node -> followers.stream().noneMatch(follower -> follower.nodeId() == node));
+        Stream<Refusal> behind = Stream.concat(
+                        followers.stream()
+                                .filter(follower -> follower.matchIndex() < needed)
+                                .map(FollowerView::nodeId),
+                        unfollowed)
+                .map(node -> mayStayOpen(node, "has not stored the users", "let it catch up")
                         .retryAfter(RETRY_MILLIS));
         return Stream.concat(absent, behind).findFirst();
     }

@@ -14,8 +14,6 @@ import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.replica.Replica;
-import io.quorate.raft.Membership;
-import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -51,6 +49,7 @@ final class ClusterReconciler {
     private final Replica replica;
     private final Peers peers;
     private final LeaderLocator locator;
+    private final RegistryMembers members;
     private final Function<NodeId, Optional<Long>> asking;
     private final Proposer proposer;
 
@@ -71,12 +70,14 @@ final class ClusterReconciler {
             Replica replica,
             Peers peers,
             LeaderLocator locator,
+            RegistryMembers members,
             Function<NodeId, Optional<Long>> asking,
             Proposer proposer) {
         this.registry = registry;
         this.replica = replica;
         this.peers = peers;
         this.locator = locator;
+        this.members = members;
         this.asking = asking;
         this.proposer = proposer;
     }
@@ -89,6 +90,7 @@ final class ClusterReconciler {
     /** Drops pending work. Called when this node gains or loses the leadership. */
     void forget() {
         underWay.clear();
+        members.forget();
         successors.clear();
         toDrain.clear();
         planned.clear();
@@ -196,36 +198,8 @@ final class ClusterReconciler {
         }
     }
 
-    /** Makes the members of the metadata group match the admitted nodes. */
     private void changeMembers() {
-        RaftCore core = replica.core();
-        TreeSet<NodeId> wanted = new TreeSet<>();
-        for (NodeId member : core.membership().voters()) {
-            if (!registry.nodes().containsKey(MemberId.node(member))) {
-                wanted.add(member);
-            }
-        }
-        for (NodeRecord record : registry.nodes().values()) {
-            NodeId member = MemberId.of(record.node(), record.admission());
-            // A new node is left out while it is down, so that other changes do not wait for it.
-            boolean isThere = core.membership().isMember(member) || peers.takesPart(record.node());
-            boolean belongs = record.state() == State.ACTIVE || record.state() == State.LEAVING && holds(record.node());
-            if (belongs && isThere) {
-                wanted.add(member);
-            }
-        }
-        Membership now = core.membership();
-        if (!wanted.isEmpty() && !now.equals(new Membership(List.copyOf(wanted)))) {
-            replica.changeMembership(new Membership(List.copyOf(wanted)));
-        } else if (core.membershipAt(core.commitIndex()).equals(now)) {
-            registry.nodes().values().stream()
-                    .filter(record -> record.state() == State.LEAVING && !holds(record.node()))
-                    .forEach(record -> propose(new Change.ChangeNodeState(record.node(), State.REMOVED)));
-        }
-    }
-
-    private boolean holds(NodeId node) {
-        return registry.holdsAny(node);
+        members.change(this::zones).forEach(node -> propose(new Change.ChangeNodeState(node, State.REMOVED)));
     }
 
     // ---- replicas

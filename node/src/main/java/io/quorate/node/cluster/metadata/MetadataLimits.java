@@ -9,8 +9,15 @@ public final class MetadataLimits {
     public static final int MAX_PARTITIONS_PER_TOPIC = 1_000;
     /** A node with the default heap can hold a replica of each. */
     public static final int MAX_PARTITIONS = 12_000;
-    /** Small, because every node is a member of the metadata group. */
-    public static final int MAX_NODES = 9;
+
+    public static final int MAX_NODES = 100;
+    /** All founders vote at first. A cluster without {@link Feature#LEARNERS} has no more nodes than this. */
+    public static final int MAX_FOUNDERS = 9;
+
+    /** The replicas of one partition. */
+    public static final int MAX_REPLICAS = 9;
+    /** The voters of the registry in a larger cluster, unless a topic has more replicas. */
+    public static final int VOTERS = 5;
 
     public static final int DEFAULT_REPLICATION_FACTOR = 3;
 
@@ -26,6 +33,10 @@ public final class MetadataLimits {
     /** Returns the limit of the cluster. A node of an older release applies the lower one, and all must agree. */
     static int maxPartitions(Features features) {
         return features.isOn(Feature.MANY_PARTITIONS) ? MAX_PARTITIONS : MAX_PARTITIONS_AT_LEVEL_0;
+    }
+
+    static int maxNodes(Features features) {
+        return features.isOn(Feature.LEARNERS) ? MAX_NODES : MAX_FOUNDERS;
     }
 
     /** Returns the largest odd number that exceeds neither the default nor the number of nodes. */

@@ -107,6 +107,7 @@ public final class MetadataService implements ReplicaListener {
             Function<NodeId, Optional<Long>> asking,
             Prng prng,
             int maxTopicBatchBytes,
+            long replaceVoterAfterMillis,
             Optional<GroupSnapshot> snapshot,
             BiFunction<StateMachine, ReplicaListener, Replica> newReplica,
             Listener listener) {
@@ -118,7 +119,8 @@ public final class MetadataService implements ReplicaListener {
         this.listener = listener;
         snapshot.ifPresent(machine::restore);
         this.replica = newReplica.apply(machine, this);
-        this.reconciler = new ClusterReconciler(machine, replica, peers, locator, asking, this::propose);
+        RegistryMembers members = new RegistryMembers(machine, replica, peers, loop.clock(), replaceVoterAfterMillis);
+        this.reconciler = new ClusterReconciler(machine, replica, peers, locator, members, asking, this::propose);
         this.features = new FeatureGate(machine, peers);
         this.operators = new OperatorChanges(machine, reconciler, features, asking, time::millis, this::propose);
         this.catchUp = new CatchUp(replica, loop);
@@ -150,7 +152,7 @@ public final class MetadataService implements ReplicaListener {
     }
 
     public ClusterView.GroupView view() {
-        return replica.view(0);
+        return namesLostLeader() ? replica.view(0).withoutLeader() : replica.view(0);
     }
 
     /**
@@ -170,7 +172,17 @@ public final class MetadataService implements ReplicaListener {
     }
 
     public boolean knowsLeader() {
-        return replica.isRunning() && replica.core().leader().isPresent();
+        return replica.isRunning() && replica.core().leader().isPresent() && !namesLostLeader();
+    }
+
+    /** A learner never campaigns, so its replica goes on naming a leader that is gone or has lost its majority. */
+    private boolean namesLostLeader() {
+        RaftCore core = replica.core();
+        return !core.membership().isVoter(core.self())
+                && core.leader().isPresent()
+                && (!locator.takesPart(MemberId.node(core.leader().get()))
+                        || locator.noQuorum(GroupName.METADATA, core.membership())
+                                .isPresent());
     }
 
     /** Returns the refusal for requests that arrive before the registry is recovered. */
@@ -501,7 +513,14 @@ public final class MetadataService implements ReplicaListener {
         return locator.elsewhere(GroupName.METADATA, replica.core().membership());
     }
 
-    private static Optional<Refusal> checkReplicationFactor(int replicationFactor) {
+    /** A small cluster says instead that it has too few nodes. */
+    private Optional<Refusal> checkReplicationFactor(int replicationFactor) {
+        if (replicationFactor > MetadataLimits.MAX_REPLICAS
+                && reconciler.holders().size() > MetadataLimits.MAX_REPLICAS) {
+            return Optional.of(invalid(
+                    "replication_factor",
+                    "a replication factor is at most " + MetadataLimits.MAX_REPLICAS + ", not " + replicationFactor));
+        }
         return replicationFactor < 1
                 ? Optional.of(
                         invalid("replication_factor", "a replication factor is at least 1, not " + replicationFactor))

@@ -290,7 +290,7 @@ public final class MetadataStateMachine implements StateMachine {
         return switch (change.kind()) {
             case ONCE -> once((Change.Once) change);
             case REGISTER_NODE -> nodes.register((Change.RegisterNode) change);
-            case ADD_NODE -> nodes.add((Change.AddNode) change);
+            case ADD_NODE -> nodes.add((Change.AddNode) change, MetadataLimits.maxNodes(features()));
             case ADMIT_NODE -> admit((Change.AdmitNode) change);
             case CHANGE_NODE_STATE -> changeState((Change.ChangeNodeState) change);
             case MOVE_PARTITION -> move((Change.MovePartition) change);

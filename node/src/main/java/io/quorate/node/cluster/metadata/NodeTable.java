@@ -63,7 +63,7 @@ final class NodeTable {
         return put(record.withReportOf(told));
     }
 
-    Outcome add(Change.AddNode add) {
+    Outcome add(Change.AddNode add, int maxNodes) {
         Optional<NodeRecord> known = find(add.node());
         if (known.isPresent() && known.get().state() != State.REMOVED) {
             NodeRecord record = known.get();
@@ -78,11 +78,11 @@ final class NodeTable {
                             .with("node", add.node().value()));
         }
         int present = nodes.size() - count(State.REMOVED);
-        if (present >= MetadataLimits.MAX_NODES) {
+        if (present >= maxNodes) {
             return new Outcome.Refused(Refusal.of(
                     Reason.CHANGE_REFUSED,
-                    "a cluster has at most " + MetadataLimits.MAX_NODES + " nodes, and has " + present
-                            + "; remove one first"));
+                    "a cluster has at most " + maxNodes + " nodes, and has " + present + "; remove one first"
+                            + (maxNodes < MetadataLimits.MAX_NODES ? ", or finish the upgrade of all nodes" : "")));
         }
         int admission = known.map(NodeRecord::admission).orElse(0);
         return put(new NodeRecord(add.node(), "", add.peerAddress(), "", "", 0, admission, State.ADDED));

@@ -57,7 +57,7 @@ public final class GrpcTransport implements Transport {
     private static final int MAX_PEER_QUEUE_BYTES = 64 << 20;
 
     /** Far more than a cluster has nodes, to leave room for former members. */
-    private static final int MAX_PEERS = 64;
+    private static final int MAX_PEERS = 256;
 
     private final EventLoop loop;
     private final WireChecksums checksums;

@@ -35,8 +35,8 @@ public final class Port {
     private static final Logger LOG = LoggerFactory.getLogger(Port.class);
     private static final int MAX_HANDSHAKES = 1024;
 
-    /** A peer has three connections. */
-    private static final int MAX_PEER_CONNECTIONS = 256;
+    /** A peer has three connections, and the largest cluster has 100 nodes. */
+    private static final int MAX_PEER_CONNECTIONS = 512;
 
     /** Keeps a turn of the loop short. */
     private static final int MAX_CLOSED_AT_ONCE = 128;

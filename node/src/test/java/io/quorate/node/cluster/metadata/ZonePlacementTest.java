@@ -136,7 +136,7 @@ class ZonePlacementTest {
         int copies = 1 + 2 * random.nextInt((Math.min(size, 7) + 1) / 2);
         int spare = size - cluster.places.stream().mapToInt(List::size).max().orElse(1);
         int choice = random.nextInt(8);
-        if (choice == 0 && size < MetadataLimits.MAX_NODES) {
+        if (choice == 0 && size < MetadataLimits.MAX_FOUNDERS) {
             // A new node may bring the zone that old partitions lack. Only a rebalance moves them.
             cluster.add(any(ZONES, random));
             cluster.rebalance();

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.metadata;
+
+import io.quorate.node.cluster.metadata.NodeRecord.State;
+import io.quorate.node.cluster.zone.VoterChoice;
+import io.quorate.node.cluster.zone.VoterChoice.Candidate;
+import io.quorate.node.cluster.zone.VoterChoice.Condition;
+import io.quorate.node.cluster.zone.Zones;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.seam.Clock;
+import io.quorate.raft.Membership;
+import io.quorate.raft.RaftCore;
+import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Makes the members of the metadata group match the admitted nodes. In a small cluster all of them vote. In a large one
+ * {@link VoterChoice} picks the voters, and the other nodes are learners.
+ *
+ * <p>It runs on the metadata leader. A new leader counts the absence of a node anew. Event loop only.
+ */
+final class RegistryMembers {
+    /** A member is fit if it has shown progress within this time. The leader looks at least once a second. */
+    private static final long FIT_WITHIN_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final MetadataStateMachine registry;
+    private final Replica replica;
+    private final Peers peers;
+    private final Clock clock;
+    private final long lostAfterNanos;
+
+    /** By member id. Empty while all nodes vote. */
+    private final SortedMap<NodeId, Progress> progress = new TreeMap<>();
+
+    RegistryMembers(MetadataStateMachine registry, Replica replica, Peers peers, Clock clock, long lostAfterMillis) {
+        this.registry = registry;
+        this.replica = replica;
+        this.peers = peers;
+        this.clock = clock;
+        this.lostAfterNanos = TimeUnit.MILLISECONDS.toNanos(lostAfterMillis);
+    }
+
+    void forget() {
+        progress.clear();
+    }
+
+    /** Takes the next step. Returns the leaving nodes that hold nothing any more, not even a place in this group. */
+    List<NodeId> change(Supplier<Zones> zones) {
+        RaftCore core = replica.core();
+        Membership now = core.membership();
+        List<NodeId> belonging = new ArrayList<>();
+        List<NodeId> emptied = new ArrayList<>();
+        for (NodeRecord record : registry.nodes().values()) {
+            if (record.state() == State.LEAVING && !registry.holdsAny(record.node())) {
+                emptied.add(record.node());
+            } else if (record.isMember()) {
+                belonging.add(MemberId.of(record.node(), record.admission()));
+            }
+        }
+        List<NodeId> voters = new ArrayList<>(votersAmong(belonging, zones));
+        // Only its vote shows that a founder belongs to the cluster, until it is registered.
+        now.voters().stream()
+                .filter(member -> !registry.nodes().containsKey(MemberId.node(member)))
+                .forEach(voters::add);
+        // A node joins only while it is up, so that other changes do not wait for it.
+        List<NodeId> learners = belonging.stream()
+                .filter(member -> !voters.contains(member) && (now.isMember(member) || takesPart(member)))
+                .toList();
+        if (!voters.isEmpty() && !now.equals(new Membership(voters, List.of(), learners))) {
+            replica.changeMembership(new Membership(voters, List.of(), learners));
+            return List.of();
+        }
+        return core.membershipAt(core.commitIndex()).equals(now) ? emptied : List.of();
+    }
+
+    private boolean takesPart(NodeId member) {
+        return peers.takesPart(MemberId.node(member));
+    }
+
+    private boolean isDrained(NodeId member) {
+        return registry.maintenance().isDrained(MemberId.node(member).value());
+    }
+
+    private List<NodeId> votersAmong(List<NodeId> members, Supplier<Zones> zones) {
+        RaftCore core = replica.core();
+        int count =
+                members.size() > MetadataLimits.VOTERS && registry.features().isOn(Feature.LEARNERS)
+                        ? mostVoters()
+                        : members.size();
+        if (count >= members.size()) {
+            progress.clear();
+            return members.stream()
+                    .filter(member -> core.membership().isVoter(member) || takesPart(member))
+                    .toList();
+        }
+        observe(members);
+        List<Candidate> candidates = members.stream()
+                // The leader comes first, so that a change needs no election.
+                .sorted(Comparator.comparing(member -> !member.equals(core.self())))
+                .map(member -> new Candidate(
+                        MemberId.node(member), core.membership().voters().contains(member), conditionOf(member)))
+                .toList();
+        List<NodeId> chosen = VoterChoice.of(candidates, zones.get(), count);
+        return members.stream()
+                .filter(member -> chosen.contains(MemberId.node(member)))
+                .toList();
+    }
+
+    /** The registry survives as many failures as any topic does. */
+    private int mostVoters() {
+        return registry.topics().values().stream()
+                .mapToInt(TopicState::replicationFactor)
+                .reduce(MetadataLimits.VOTERS, Math::max);
+    }
+
+    private void observe(List<NodeId> members) {
+        RaftCore core = replica.core();
+        SortedMap<NodeId, Long> matched = new TreeMap<>();
+        core.followers().forEach(follower -> matched.put(follower.follower(), follower.matchIndex()));
+        matched.put(core.self(), core.commitIndex());
+        progress.keySet().retainAll(members);
+        for (NodeId member : members) {
+            progress.computeIfAbsent(member, first -> new Progress())
+                    .observe(takesPart(member) ? matched.getOrDefault(member, 0L) : 0, isDrained(member));
+        }
+    }
+
+    private Condition conditionOf(NodeId member) {
+        Progress seen = progress.computeIfAbsent(member, first -> new Progress());
+        if (seen.isLost()) {
+            return Condition.LOST;
+        }
+        if (!seen.isFit() || !takesPart(member) || isDrained(member)) {
+            return Condition.AWAY;
+        }
+        NodeRecord record = registry.nodes().get(MemberId.node(member));
+        if (record != null && record.state() == State.LEAVING) {
+            return Condition.LEAVING;
+        }
+        return seen.wasLost() && !replica.core().membership().isVoter(member) ? Condition.RETURNED : Condition.FIT;
+    }
+
+    /** Follows the log of one member. Being heard is not enough: its disk may hang, or its replica may have failed. */
+    private final class Progress {
+        /** The commit index at its last progress. Under load a member always lacks the newest entries. */
+        private long awaitedIndex = replica.core().commitIndex();
+
+        private long progressNanos = clock.nanoTime() - FIT_WITHIN_NANOS;
+        /** When it last made progress or was drained. The copies of a rolling backup must name the same voters. */
+        private long excusedNanos = clock.nanoTime();
+        /** When it was last seen lost. */
+        private long lostNanos = clock.nanoTime() - lostAfterNanos;
+
+        void observe(long matchIndex, boolean drained) {
+            boolean hasProgressed = matchIndex >= awaitedIndex;
+            if (hasProgressed) {
+                awaitedIndex = replica.core().commitIndex();
+                progressNanos = clock.nanoTime();
+            }
+            if (hasProgressed || drained) {
+                excusedNanos = clock.nanoTime();
+            } else if (isLost()) {
+                lostNanos = clock.nanoTime();
+            }
+        }
+
+        boolean isFit() {
+            return clock.nanoTime() - progressNanos < FIT_WITHIN_NANOS;
+        }
+
+        boolean isLost() {
+            return clock.nanoTime() - excusedNanos >= lostAfterNanos;
+        }
+
+        boolean wasLost() {
+            return clock.nanoTime() - lostNanos < lostAfterNanos;
+        }
+    }
+}

@@ -1,0 +1,360 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static io.quorate.node.cluster.VirtualCluster.REPLACE_VOTER_AFTER_MILLIS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.Health;
+import io.quorate.node.cluster.diagnosis.ZoneDiagnosis;
+import io.quorate.node.cluster.report.ViewCodec;
+import io.quorate.node.seam.PeerMessage;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("The registry of more than five nodes")
+class VotersTest {
+    private VirtualCluster cluster;
+    /** One letter for each node. */
+    private String zones;
+
+    private void startIn(String letters) {
+        zones = letters;
+        cluster = new VirtualCluster(letters.length());
+        for (int node = 1; node <= letters.length(); node++) {
+            cluster.putInZone(node, letters.substring(node - 1, node));
+            cluster.node(node).start();
+        }
+        awaitVoters(5);
+        cluster.run(3_000);
+    }
+
+    private ClusterView.GroupView registry() {
+        return cluster.metadataLeader().api().view().metadata();
+    }
+
+    private List<Integer> voters() {
+        return registry().voters();
+    }
+
+    private List<Integer> learners() {
+        return registry().followers().stream()
+                .map(ClusterView.FollowerView::nodeId)
+                .filter(node -> !voters().contains(node))
+                .toList();
+    }
+
+    private int followingVoter() {
+        return voters().stream()
+                .filter(node -> node != registry().leaderId())
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private void awaitVoters(int count) {
+        cluster.await(count + " voters", () -> voters().size() == count);
+        cluster.run(500);
+    }
+
+    /** The number of voters in each zone, for example "122". */
+    private String spread() {
+        return voters().stream()
+                .collect(Collectors.groupingBy(node -> zones.charAt(node - 1), Collectors.counting()))
+                .values()
+                .stream()
+                .sorted()
+                .map(String::valueOf)
+                .collect(Collectors.joining());
+    }
+
+    private ClusterSnapshot status() {
+        return ClusterSnapshot.of(cluster.running().stream()
+                .map(node -> ViewCodec.toProto(node.api().view(), "1", ""))
+                .toList());
+    }
+
+    @Test
+    @DisplayName("has five voters, spread over the zones, and says that any one zone may fail")
+    void spreads() {
+        startIn("aaaaabbcc");
+
+        assertEquals("122", spread());
+        assertEquals(4, learners().size());
+        assertEquals(Health.Level.HEALTHY, Health.of(status()).level());
+        assertEquals(
+                "any one zone may fail",
+                ZoneDiagnosis.of(status()).orElseThrow().sentence());
+    }
+
+    @Test
+    @DisplayName("takes more than nine nodes, and gives the newcomers of other zones a vote")
+    void grows() {
+        startIn("aaaaa");
+        zones = "aaaaabbbccc";
+
+        for (int node = 6; node <= 11; node++) {
+            cluster.change(new ClusterChange.AddNode(node, "peer-" + node + ":75"))
+                    .value();
+            cluster.prepare(node, zones.substring(node - 1, node)).start();
+        }
+        cluster.awaitReady();
+        cluster.run(2_000);
+        cluster.create("orders", 1, 3, 0).value();
+        cluster.run(500);
+
+        assertEquals("122", spread());
+        assertEquals(6, learners().size());
+        cluster.all().forEach(node -> assertEquals(1, node.api().view().topics().size()));
+        assertEquals(
+                "a replication factor is at most 9, not 11",
+                cluster.create("wide", 1, 11, 0).refusal().message());
+    }
+
+    @Test
+    @DisplayName("keeps a voter through its restarts, however often they come")
+    void shortRestarts() {
+        startIn("aabbcc");
+        List<Integer> before = voters();
+        long entries = registry().lastIndex();
+        VirtualNode voter = cluster.node(followingVoter());
+
+        for (int restart = 0; restart < 3; restart++) {
+            voter.kill();
+            cluster.run(REPLACE_VOTER_AFTER_MILLIS - 2_000);
+            voter.start();
+            cluster.run(3_000);
+        }
+
+        assertEquals(before, voters());
+        assertEquals(entries, registry().lastIndex());
+    }
+
+    @Test
+    @DisplayName("keeps a drained voter however long it is down, and replaces it after the drain")
+    void drained() {
+        startIn("aabbcc");
+        int voter = followingVoter();
+        cluster.change(new ClusterChange.DrainNode(voter, false)).value();
+
+        cluster.node(voter).kill();
+        cluster.run(2 * REPLACE_VOTER_AFTER_MILLIS);
+        cluster.change(new ClusterChange.DrainNode(voter, true)).value();
+        cluster.run(REPLACE_VOTER_AFTER_MILLIS - 2_000);
+        assertTrue(voters().contains(voter));
+
+        cluster.run(4_000);
+        assertFalse(voters().contains(voter));
+    }
+
+    @Test
+    @DisplayName("replaces a lost voter, which returns as a learner")
+    void replaces() {
+        startIn("aaabbbccc");
+        int lost = registry().leaderId();
+
+        cluster.node(lost).kill();
+        cluster.run(REPLACE_VOTER_AFTER_MILLIS + 3_000);
+        List<Integer> after = voters();
+        cluster.node(lost).start();
+        cluster.run(REPLACE_VOTER_AFTER_MILLIS + 3_000);
+
+        assertEquals("122", spread());
+        assertEquals(after, voters());
+        assertTrue(learners().contains(lost));
+        assertTrue(cluster.node(lost).api().isReady());
+    }
+
+    @Test
+    @DisplayName("replaces a voter that is heard, but whose disk hangs")
+    void hangingDisk() {
+        startIn("abcdef");
+        int hanging = followingVoter();
+
+        cluster.node(hanging).hangDisk();
+        cluster.create("orders", 1, 1, 0).value();
+        cluster.run(REPLACE_VOTER_AFTER_MILLIS + 3_000);
+
+        assertEquals(5, voters().size());
+        assertFalse(voters().contains(hanging));
+    }
+
+    @Test
+    @DisplayName("replaces the voters of a lost zone, and spreads again once the zone has been back for a while")
+    void zoneReturns() {
+        startIn("aaabbbccc");
+        List<VirtualNode> zone = cluster.all().subList(0, 3);
+
+        zone.forEach(VirtualNode::kill);
+        cluster.run(REPLACE_VOTER_AFTER_MILLIS + 3_000);
+        assertEquals("23", spread());
+
+        zone.forEach(VirtualNode::start);
+        cluster.run(REPLACE_VOTER_AFTER_MILLIS - 2_000);
+        assertEquals("23", spread());
+        assertTrue(ZoneDiagnosis.of(status()).orElseThrow().sentence().endsWith("would stop the registry"));
+
+        cluster.run(5_000);
+        assertEquals("122", spread());
+    }
+
+    @Test
+    @DisplayName("is served by three voters alone, and not by all others without them")
+    void majority() {
+        startIn("aaabbbccc");
+        int leader = registry().leaderId();
+        List<Integer> three = voters().stream()
+                .sorted(Comparator.comparing(node -> node != leader))
+                .limit(3)
+                .toList();
+        List<VirtualNode> others = cluster.all().stream()
+                .filter(node -> !three.contains(node.id().value()))
+                .toList();
+
+        others.forEach(VirtualNode::kill);
+        cluster.run(3_000);
+        cluster.create("orders", 1, 1, 0).value();
+        assertTrue(status().metadata().isServed());
+
+        others.forEach(VirtualNode::start);
+        cluster.awaitReady();
+        three.forEach(node -> cluster.node(node).kill());
+        cluster.run(3_000);
+        assertFalse(status().metadata().hasQuorum());
+        others.forEach(node -> assertFalse(node.api().isReady(), node.id() + " is ready"));
+        others.forEach(node -> assertEquals(0, node.api().view().metadata().leaderId()));
+    }
+
+    @Test
+    @DisplayName("reaches a learner that restarts while nothing happens")
+    void idle() {
+        startIn("aabbcc");
+        VirtualNode learner = cluster.node(learners().get(0));
+
+        learner.crash();
+        learner.start();
+        cluster.awaitReady();
+        learner.kill();
+        cluster.run(5_000);
+        learner.start();
+
+        cluster.awaitReady();
+    }
+
+    @Test
+    @DisplayName("keeps out a learner that has lost its disk, until it is readmitted")
+    void lostDisk() {
+        startIn("aabbcc");
+        int learner = learners().get(0);
+        cluster.node(learner).kill();
+        cluster.node(learner).loseDisk();
+        cluster.node(learner).start();
+        List<Integer> before = voters();
+
+        cluster.node(followingVoter()).kill();
+        cluster.run(REPLACE_VOTER_AFTER_MILLIS + 3_000);
+        assertEquals(before, voters());
+
+        cluster.change(new ClusterChange.ReadmitNode(learner)).value();
+        cluster.await("its vote", () -> voters().contains(learner));
+    }
+
+    @Test
+    @DisplayName("lets a voter leave while the only learner is down, and gives that one the vote on its return")
+    void shrinks() {
+        startIn("aabbcc");
+        int learner = learners().get(0);
+        cluster.node(learner).kill();
+
+        cluster.change(new ClusterChange.RemoveNode(registry().leaderId())).value();
+        cluster.await(
+                "five nodes",
+                () -> cluster.metadataLeader().api().view().nodes().size() == 5);
+        assertEquals(4, voters().size());
+
+        cluster.node(learner).start();
+        awaitVoters(5);
+    }
+
+    @Test
+    @DisplayName("has seven voters while a topic has seven replicas")
+    void wideTopic() {
+        startIn("aaabbbccc");
+
+        cluster.create("orders", 1, 7, 0).value();
+        awaitVoters(7);
+        assertTrue(spread().matches("[1-3]{3}"), spread());
+
+        cluster.delete("orders").value();
+        awaitVoters(5);
+    }
+
+    @Test
+    @DisplayName("lets all nine nodes vote and takes no tenth, until the last one runs the new release")
+    void upgrade() {
+        List<Integer> old = new ArrayList<>(IntStream.rangeClosed(1, 9).boxed().toList());
+        cluster = new VirtualCluster(9);
+        cluster.network()
+                .speak((from, to, message) -> message instanceof PeerMessage.Status status && old.contains(from.value())
+                        ? KafkaAddressTest.atLevel1(status)
+                        : message);
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+        cluster.run(3_000);
+        int last = followingVoter();
+        old.retainAll(List.of(last));
+        cluster.run(3_000);
+
+        assertEquals(9, voters().size());
+        assertEquals(
+                "a cluster has at most 9 nodes, and has 9; remove one first, or finish the upgrade of all nodes",
+                cluster.change(new ClusterChange.AddNode(10, "peer-10:75"))
+                        .refusal()
+                        .message());
+
+        old.clear();
+        awaitVoters(5);
+        cluster.join(10);
+    }
+
+    @Test
+    @DisplayName("is not founded by ten nodes")
+    void tenFounders() {
+        cluster = new VirtualCluster(10);
+
+        cluster.all().forEach(VirtualNode::start);
+        cluster.run(3_000);
+
+        cluster.all()
+                .forEach(node -> assertEquals(
+                        "node " + node.id().value()
+                                + " founds no cluster, because cluster.nodes lists 10 nodes and at most 9 can"
+                                + " found one: list fewer, and add the others with `quorate node add`",
+                        node.api().view().metadata().failure()));
+    }
+
+    @Test
+    @DisplayName("readmits a founder that has lost its disk and lists ten nodes")
+    void longList() {
+        startIn("aabbc");
+        cluster.node(1).kill();
+        cluster.node(1).loseDisk();
+        cluster.configure(1, 10, false);
+        cluster.node(1).start();
+        cluster.run(2_000);
+        assertNotEquals("", cluster.node(1).api().view().metadata().failure());
+
+        cluster.change(new ClusterChange.ReadmitNode(1)).value();
+
+        cluster.awaitReady();
+    }
+}
