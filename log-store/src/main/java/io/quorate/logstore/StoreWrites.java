@@ -23,6 +23,8 @@ import java.util.Optional;
  * <p>Any thread may settle. All other calls come from the writing thread.
  */
 final class StoreWrites {
+    private static final String SETTLE = "settle the entries of the journal";
+
     private final StoreFiles files;
     private final Journal journal;
     private final LogStoreConfig config;
@@ -178,6 +180,11 @@ final class StoreWrites {
     }
 
     void settle() {
+        settle(() -> {});
+    }
+
+    /** @param beforeForce runs between the write and the force, unless nothing is written. The log stays locked */
+    void settle(Runnable beforeForce) {
         synchronized (files.writeLock()) {
             if (files.isClosed()
                     || files.needsReopen()
@@ -185,19 +192,31 @@ final class StoreWrites {
                     || journaled.young().isEmpty()) {
                 return;
             }
-            FrameWriter borrowed = journal.borrowWriter();
             isSettling = true;
             try {
-                extend("settle the entries of the journal", now -> {
-                    now.log().useWriter(borrowed);
-                    appendAfterYoung(now, List.of());
-                    forceFiles(now);
-                });
+                writeYoung();
+                try {
+                    beforeForce.run();
+                } finally {
+                    // The lock must not be given up before: a cut would take the written entries for young ones.
+                    files.runWithoutHold(SETTLE, this::forceFiles);
+                }
             } finally {
-                files.ifMade().ifPresent(now -> now.log().useWriter(journal.writer()));
                 isSettling = false;
-                journal.returnWriter(borrowed);
             }
+        }
+    }
+
+    private void writeYoung() {
+        FrameWriter borrowed = journal.borrowWriter();
+        try {
+            extend(SETTLE, now -> {
+                now.log().useWriter(borrowed);
+                appendAfterYoung(now, List.of());
+            });
+        } finally {
+            files.ifMade().ifPresent(now -> now.log().useWriter(journal.writer()));
+            journal.returnWriter(borrowed);
         }
     }
 

@@ -123,6 +123,23 @@ class JournalCrashTest {
     }
 
     @Test
+    @DisplayName("while several logs are written before any of them is forced")
+    void bunch() {
+        Consumer<JournaledLogs> fill = logs -> {
+            begin(logs);
+            for (int round = 0; round < 3; round++) {
+                logs.append(2, 2, 900);
+                logs.append(3, 4, 900);
+                logs.force();
+            }
+        };
+        crashEverywhere(JournaledLogs.SMALL, fill, logs -> {
+            logs.runBackground();
+            assertEquals(3, logs.disk.list(JournaledLogs.ROOT.resolve("groups")).size());
+        });
+    }
+
+    @Test
     @DisplayName("when a killed process has left new files unforced, and the next one writes to them")
     void unforcedFiles() {
         boolean isFinished = false;

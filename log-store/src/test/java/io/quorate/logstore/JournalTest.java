@@ -17,10 +17,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A journal")
@@ -76,6 +78,55 @@ class JournalTest {
         }
 
         assertEquals(List.of("1"), logs.disk.list(JournaledLogs.ROOT.resolve("groups")));
+        logs.losePower();
+        logs.assertRecovered();
+    }
+
+    /** Three logs with files, whose young entries wait for the background. */
+    private void fillThreeLogs() {
+        elect(3);
+        for (int group = 1; group <= 3; group++) {
+            logs.store(group).settle();
+        }
+        for (int round = 0; round < 3; round++) {
+            for (int group = 1; group <= 3; group++) {
+                assertTrue(logs.store(group).appendToJournal(logs.next(group, 4, 1_000)));
+            }
+            logs.force();
+        }
+    }
+
+    @Test
+    @DisplayName("writes the segments of several logs before it forces one of them")
+    void bunch() {
+        fillThreeLogs();
+        List<Operation> onSegments = new ArrayList<>();
+        for (Operation kind : List.of(Operation.WRITE, Operation.FORCE)) {
+            logs.disk.inject(kind, path -> path.toString().endsWith(".log") && !onSegments.add(kind));
+        }
+
+        logs.runBackground();
+
+        assertEquals(3, Collections.frequency(onSegments, Operation.FORCE));
+        assertEquals(onSegments.size() - 3, onSegments.indexOf(Operation.FORCE));
+    }
+
+    @ParameterizedTest(name = "{0} of log {1}")
+    @CsvSource({"WRITE,1", "WRITE,2", "WRITE,3", "FORCE,1", "FORCE,2", "FORCE,3"})
+    @DisplayName("settles the other logs of a bunch if one of them fails")
+    void failureInBunch(Operation failing, int failed) {
+        fillThreeLogs();
+        logs.disk.injectOnce(failing, JournaledLogs.firstSegment(failed)::equals);
+
+        logs.runBackground();
+
+        for (int group = 1; group <= 3; group++) {
+            LogStore store = logs.store(group);
+            assertEquals(group == failed, store.failure().isPresent());
+            if (group != failed) {
+                assertEquals(0, operationsOf(store::settle));
+            }
+        }
         logs.losePower();
         logs.assertRecovered();
     }

@@ -8,6 +8,7 @@ import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.RecoveredLog;
 import io.quorate.raft.log.TermStarts;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,7 @@ public final class JournaledLog {
     private volatile YoungEntries young = YoungEntries.NONE;
 
     /** Moves the young entries into the segments; null while the log is not open. */
-    private volatile @Nullable Runnable settler;
+    private volatile @Nullable Consumer<Runnable> settler;
 
     /** Earlier rounds have the young entries up to this index. */
     private long writtenIndex;
@@ -65,15 +66,16 @@ public final class JournaledLog {
         return new RecoveredLog(state, terms, now.nextOffset());
     }
 
-    public void setSettler(@Nullable Runnable newSettler) {
+    /** @param newSettler writes the young entries, runs its argument, and forces them */
+    public void setSettler(@Nullable Consumer<Runnable> newSettler) {
         settler = newSettler;
     }
 
     /** Settles the young entries if the log is open. */
-    void settle() {
-        Runnable now = settler;
+    void settle(Runnable beforeForce) {
+        Consumer<Runnable> now = settler;
         if (now != null) {
-            now.run();
+            now.accept(beforeForce);
         }
     }
 

@@ -11,10 +11,17 @@ import java.util.concurrent.RejectedExecutionException;
 /**
  * Moves young entries into their segments in the background, so that the next checkpoint is small. A pass settles each
  * log once, the largest first. One worker does that, because forces in parallel delay the rounds. More join while the
- * journal is crowded. Thread-safe.
+ * journal is crowded.
+ *
+ * <p>A worker writes a bunch of logs before it forces any. The file system then commits their metadata together.
+ * Thread-safe.
  */
 final class Settler {
     private static final int MAX_WORKERS = 16;
+
+    // The logs of a bunch are locked until it is forced, and a cut of one of them waits that long.
+    private static final int BUNCH_LOGS = 32;
+    private static final long BUNCH_BYTES = 2 << 20;
 
     private final Executor executor;
     private final LogTable table;
@@ -62,24 +69,35 @@ final class Settler {
         settleNext();
     }
 
-    /** Settles one log per task, so that other work of the executor gets its turn. */
+    /** Settles one bunch per task, so that other work of the executor gets its turn. */
     private void settleNext() {
-        JournaledLog log;
+        ArrayDeque<JournaledLog> bunch = new ArrayDeque<>();
         synchronized (this) {
-            log = waiting.poll();
-            if (log == null) {
+            long bytes = 0;
+            while (!waiting.isEmpty() && bunch.size() < BUNCH_LOGS && bytes < BUNCH_BYTES) {
+                bytes += waiting.element().young().bytes();
+                bunch.add(waiting.remove());
+            }
+            if (bunch.isEmpty()) {
                 if (--workers == 0) {
                     rounds.endLapSoon();
                 }
                 return;
             }
         }
-        try {
-            log.settle();
-        } catch (StorageException notNow) {
-            // The entries stay in the journal. A store that has failed tells its owner at the next call.
-        }
+        settle(bunch);
         run(this::settleNext);
+    }
+
+    /** Each log settles the rest of the bunch between its own write and its force. */
+    private static void settle(ArrayDeque<JournaledLog> bunch) {
+        while (!bunch.isEmpty()) {
+            try {
+                bunch.remove().settle(() -> settle(bunch));
+            } catch (StorageException notNow) {
+                // The entries stay in the journal. A store that has failed tells its owner at the next call.
+            }
+        }
     }
 
     private void run(Runnable work) {
