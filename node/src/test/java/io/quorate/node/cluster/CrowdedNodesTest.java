@@ -3,18 +3,23 @@ package io.quorate.node.cluster;
 
 import static io.quorate.node.cluster.VirtualCluster.plain;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventKind;
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.Message;
 import io.quorate.raft.message.PreVoteRequest;
+import io.quorate.raft.message.ReadIndexResponse;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -25,6 +30,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("Nodes with many partitions")
 class CrowdedNodesTest {
@@ -268,14 +275,16 @@ class CrowdedNodesTest {
                 cluster.events(leader, EventKind.FOLLOWER_LAGS).stream().anyMatch(event -> event.groupId() == group));
     }
 
-    @Test
+    @ParameterizedTest(name = "after appends in {0} ticks")
+    @ValueSource(ints = {0, 9, 17, 28, 41})
     @DisplayName("replace the unheard leader of a busy group in the usual time, although they count ticks together")
-    void timeoutOfBusyGroup() {
+    void timeoutOfBusyGroup(int busyTicks) {
         cluster.run(30_000);
         TopicPartition partition = new TopicPartition("orders", 0);
         VirtualNode leader = cluster.leader(partition);
         VirtualNode follower = cluster.follower(partition);
         long generation = VirtualCluster.marks(follower, partition).generation();
+        keepBusy(partition, busyTicks);
         cluster.append(partition, plain("last"));
         long since = cluster.nowMillis();
 
@@ -287,6 +296,36 @@ class CrowdedNodesTest {
         int timeout = VirtualCluster.RAFT.electionTimeoutTicks();
         int interval = VirtualCluster.RAFT.heartbeatTicks();
         assertTrue(ticks >= timeout - interval && ticks <= 2L * timeout + interval, ticks + " ticks");
+    }
+
+    private void keepBusy(TopicPartition partition, int ticks) {
+        for (int tick = 0; tick < ticks; tick++) {
+            cluster.append(partition, plain("busy"));
+            cluster.run(VirtualCluster.TICK_MILLIS);
+        }
+    }
+
+    @Test
+    @DisplayName("refuse a follower's unanswered read in the usual time, although its leader's heartbeats arrive")
+    void readOfBusyFollower() {
+        TopicPartition partition = new TopicPartition("orders", 0);
+        VirtualNode follower = cluster.follower(partition);
+        keepBusy(partition, 20);
+        cluster.network()
+                .drop((from, message) ->
+                        message instanceof PeerMessage.ForGroup sent && sent.message() instanceof ReadIndexResponse);
+
+        List<Result<Marks>> answers = new ArrayList<>();
+        follower.api().tail(partition, ReadConsistency.LINEARIZABLE_ANY_REPLICA, answers::add);
+        long since = cluster.nowMillis();
+        int patience = 2 * VirtualCluster.RAFT.electionTimeoutTicks();
+        for (int round = 0; round < 2 * patience && answers.isEmpty(); round++) {
+            keepBusy(partition, 1);
+        }
+
+        long ticks = (cluster.nowMillis() - since) / VirtualCluster.TICK_MILLIS;
+        assertTrue(Math.abs(ticks - patience) <= VirtualCluster.RAFT.heartbeatTicks(), ticks + " ticks");
+        assertInstanceOf(Result.Refused.class, answers.get(0));
     }
 
     @Test

@@ -39,6 +39,7 @@ final class LeaderFitness {
     private final int electionTimeoutTicks;
     private final LeaderReach reach;
     private int leaderlessTicks;
+    private boolean wasFit;
     /** The last term in which this member began to give up. It tries one hand-over per term. */
     private long triedIn;
 
@@ -51,12 +52,18 @@ final class LeaderFitness {
         this.reach = new LeaderReach(disk, core, electionTimeoutTicks, () -> othersCanTakeOver(any -> true));
     }
 
+    /** Whether nothing keeps this member from leading, and nothing did at the last tick. */
+    boolean isFit() {
+        return wasFit && !disk.isUnfit();
+    }
+
     /** Call before each tick of the core. */
     void tick() {
         boolean full = storesRecords && disk.space().isFull();
         reach.tick();
+        wasFit = !disk.isStalled() && !full && !reach.letsOthersLead();
         // An idle replica gets no ticks, but an unfit one needs them to pass on the leadership.
-        core.permitQuiescence(!disk.isStalled() && !full && !reach.letsOthersLead());
+        core.permitQuiescence(wasFit);
         if (disk.isStalled()) {
             core.diskHangs();
             core.holdBack(true);

@@ -65,6 +65,10 @@ public final class ReadBarrier {
         }
     }
 
+    boolean hasWaiting() {
+        return !confirming.isEmpty() || !applying.isEmpty();
+    }
+
     /** Counts a tick. Returns true if reads have timed out or were refused; {@link #release} tells their readers. */
     boolean tick() {
         now++;

@@ -27,6 +27,8 @@ import io.quorate.raft.RaftEvent;
 import io.quorate.raft.TransferResult;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
+import io.quorate.raft.message.AppendRequest;
+import io.quorate.raft.message.Heartbeat;
 import io.quorate.raft.message.Message;
 import java.util.List;
 import java.util.Optional;
@@ -349,12 +351,24 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         runInput(() -> {
             // The registry is one small group, and must not wait behind records.
             if (isRegistry || unflushed.admits(from, message)) {
+                if (continuesLeadership(from, message) && !reads.hasWaiting() && fitness.isFit()) {
+                    ticks.onLeaderHeard();
+                } else {
+                    ticks.catchUp();
+                }
                 core.step(from, message);
                 if (!core.hasOutputs()) {
                     unflushed.ignored();
                 }
             }
         });
+    }
+
+    /** Whether the message is from the leader that this member follows, and keeps it awake. */
+    private boolean continuesLeadership(NodeId from, Message message) {
+        return (message instanceof AppendRequest || (message instanceof Heartbeat heartbeat && !heartbeat.quiesce()))
+                && message.term() == core.term()
+                && from.equals(core.leader().orElse(null));
     }
 
     /** See {@link ReplicaHealth#stepUnreadable}. */
@@ -398,6 +412,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
             if (turns.ticked().isLate()) {
                 core.timeLost();
             }
+            ticks.catchUp();
             reads.ask(reader);
             markDirty();
         });

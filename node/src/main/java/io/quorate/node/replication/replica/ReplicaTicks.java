@@ -30,8 +30,11 @@ final class ReplicaTicks {
     /** True on a crowded node, until the election timer first runs out. */
     private boolean callsLeaderFirst = true;
 
-    /** This many ticks may be put off, and then counted together. Each visit of the core misses the processor's caches. */
-    private int deferrableTicks;
+    /** The ticks before this one are put off, and counted together. Each visit of the core misses the processor's caches. */
+    private long dueTick;
+
+    /** The tick of the last visit. */
+    private long visitTick;
 
     private int deferredTicks;
 
@@ -84,7 +87,8 @@ final class ReplicaTicks {
         }
         deferredTicks = 0;
         boolean steady = crowded && core.leader().isPresent() && !core.isAboutToCampaign();
-        deferrableTicks = steady && config.hasTimeToSpare() ? config.heartbeatTicks() - 1 : 0;
+        visitTick = number;
+        dueTick = steady && config.hasTimeToSpare() ? number + config.heartbeatTicks() : 0;
         ticked = replica.isRunning() && !core.isQuiescent();
         return ticked;
     }
@@ -97,8 +101,34 @@ final class ReplicaTicks {
             preferCallingTheLeader();
         }
         replica.tick();
-        for (int i = 0; i < deferredTicks && !core.isAboutToCampaign(); i++) {
+        countDeferred();
+    }
+
+    private void countDeferred() {
+        for (; deferredTicks > 0 && !replica.core().isAboutToCampaign(); deferredTicks--) {
             replica.tick();
+        }
+    }
+
+    /**
+     * A follower with nothing outstanding has heard its leader. That restarts its timers, so the ticks that were put off
+     * are void, and no timeout ends within an election timeout. One visit in that time keeps its fitness up to date.
+     */
+    void onLeaderHeard() {
+        if (dueTick > 0) {
+            deferredTicks = 0;
+            dueTick = visitTick + config.electionTimeoutTicks();
+        }
+    }
+
+    /** Call before an input that starts or reads a timer. Ends the longer pause of {@link #onLeaderHeard}. */
+    void catchUp() {
+        if (dueTick > visitTick + config.heartbeatTicks()) {
+            dueTick = 0;
+            if (replica.isRunning()) {
+                replica.run(this::countDeferred);
+            }
+            deferredTicks = 0;
         }
     }
 
@@ -110,7 +140,7 @@ final class ReplicaTicks {
 
     /** Puts this tick off, if that is allowed. Returns whether it was. */
     boolean defers(long number) {
-        if (deferredTicks >= deferrableTicks || number != lastTick + 1) {
+        if (number >= dueTick || number != lastTick + 1) {
             return false;
         }
         lastTick = number;
@@ -149,13 +179,16 @@ final class ReplicaTicks {
     }
 
     void stop() {
+        dueTick = 0;
+        deferredTicks = 0;
         all.remove(this);
     }
 
     /** A peer may be gone, so the core needs the exact time. */
     void onPeerLost() {
+        catchUp();
         restUntil(all.lastTick());
-        deferrableTicks = 0;
+        dueTick = 0;
     }
 
     /** Wakes an idle leader if a follower that it misses could answer. Otherwise that follower's silence grows. */
