@@ -127,15 +127,20 @@ class JournalCrashTest {
     void bunch() {
         Consumer<JournaledLogs> fill = logs -> {
             begin(logs);
+            logs.store(2).settle();
+            logs.store(3).settle();
             for (int round = 0; round < 3; round++) {
-                logs.append(2, 2, 900);
+                logs.append(2, 4, 900);
                 logs.append(3, 4, 900);
                 logs.force();
             }
         };
         crashEverywhere(JournaledLogs.SMALL, fill, logs -> {
             logs.runBackground();
-            assertEquals(3, logs.disk.list(JournaledLogs.ROOT.resolve("groups")).size());
+            long operations = logs.disk.operations();
+            logs.store(2).settle();
+            logs.store(3).settle();
+            assertEquals(operations, logs.disk.operations(), "the background has settled both");
         });
     }
 

@@ -19,8 +19,9 @@ import java.util.concurrent.RejectedExecutionException;
 final class Settler {
     private static final int MAX_WORKERS = 16;
 
-    // The logs of a bunch are locked until it is forced, and a cut of one of them waits that long.
-    private static final int BUNCH_LOGS = 32;
+    // The logs of a bunch are locked until it is forced. A cut or a new segment of one of them holds up all rounds that
+    // long.
+    private static final int BUNCH_LOGS = 8;
     private static final long BUNCH_BYTES = 2 << 20;
 
     private final Executor executor;
@@ -71,13 +72,9 @@ final class Settler {
 
     /** Settles one bunch per task, so that other work of the executor gets its turn. */
     private void settleNext() {
-        ArrayDeque<JournaledLog> bunch = new ArrayDeque<>();
+        ArrayDeque<JournaledLog> bunch;
         synchronized (this) {
-            long bytes = 0;
-            while (!waiting.isEmpty() && bunch.size() < BUNCH_LOGS && bytes < BUNCH_BYTES) {
-                bytes += waiting.element().young().bytes();
-                bunch.add(waiting.remove());
-            }
+            bunch = takeBunch();
             if (bunch.isEmpty()) {
                 if (--workers == 0) {
                     rounds.endLapSoon();
@@ -87,6 +84,22 @@ final class Settler {
         }
         settle(bunch);
         run(this::settleNext);
+    }
+
+    private ArrayDeque<JournaledLog> takeBunch() {
+        // Entries that find no room in a crowded journal wait for their log's lock.
+        int maxLogs = workers > 1 ? 1 : BUNCH_LOGS;
+        ArrayDeque<JournaledLog> bunch = new ArrayDeque<>();
+        long bytes = 0;
+        while (!waiting.isEmpty() && bunch.size() < maxLogs && bytes < BUNCH_BYTES) {
+            YoungEntries young = waiting.element().young();
+            // Making the files of a log takes several forces, so it is a bunch of its own.
+            bytes += young.settled().index() == 0 ? BUNCH_BYTES : young.bytes();
+            if (bunch.isEmpty() || bytes < BUNCH_BYTES) {
+                bunch.add(waiting.remove());
+            }
+        }
+        return bunch;
     }
 
     /** Each log settles the rest of the bunch between its own write and its force. */

@@ -36,6 +36,9 @@ final class ReplicaTicks {
     /** The tick of the last visit. */
     private long visitTick;
 
+    /** No tick is void before a visit at this one. A follower remembers a refused pre-vote for a heartbeat interval. */
+    private long exactUntilTick;
+
     private int deferredTicks;
 
     /** The last tick that the core has counted, or knows to be left out. */
@@ -115,7 +118,7 @@ final class ReplicaTicks {
      * are void, and no timeout ends within an election timeout. One visit in that time keeps its fitness up to date.
      */
     void onLeaderHeard() {
-        if (dueTick > 0) {
+        if (dueTick > 0 && visitTick >= exactUntilTick) {
             deferredTicks = 0;
             dueTick = visitTick + config.electionTimeoutTicks();
         }
@@ -123,6 +126,7 @@ final class ReplicaTicks {
 
     /** Call before an input that starts or reads a timer. Ends the longer pause of {@link #onLeaderHeard}. */
     void catchUp() {
+        exactUntilTick = all.lastTick() + config.heartbeatTicks();
         if (dueTick > visitTick + config.heartbeatTicks()) {
             dueTick = 0;
             if (replica.isRunning()) {
