@@ -82,13 +82,18 @@ final class ObservedRequests {
 
         @Override
         public void append(
-                Payload batch, OptionalLong triedSince, OptionalLong expectedNextOffset, AppendListener listener) {
+                Payload batch,
+                boolean verified,
+                OptionalLong triedSince,
+                OptionalLong expectedNextOffset,
+                AppendListener listener) {
             // The header is not verified yet. The count is used only if the batch is accepted, and then it is correct.
             int records = batch.size() < RecordBatch.MIN_BYTES
                     ? 0
                     : BatchHeader.read(batch.array(), batch.arrayOffset()).recordCount();
             target.append(
                     batch,
+                    verified,
                     triedSince,
                     expectedNextOffset,
                     new ObservedAppend(groupId, records, batch.size(), clock.nanoTime(), listener));

@@ -27,6 +27,7 @@ public final class ProduceApis {
         apis.add(ProduceRequestData.class, 0, 13, request -> request.connection()
                 .state(ProduceConnection.class, factory)
                 .serve(request));
+        apis.prepareWith(ProducePayloads::prepare);
         apis.add(InitProducerIdRequestData.class, 0, 5, new InitProducerId()::serve);
     }
 }

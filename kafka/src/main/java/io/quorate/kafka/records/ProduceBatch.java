@@ -6,8 +6,8 @@ import io.quorate.wire.BatchHeader;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 
 /** One batch of a request, with its place in the response. */
-record ProduceBatch(Payload payload, ProduceAnswer answer, PartitionProduceResponse result) {
-    /** The header is not verified. */
+record ProduceBatch(Payload payload, boolean verified, ProduceAnswer answer, PartitionProduceResponse result) {
+    /** The header may not be verified yet. */
     BatchHeader header() {
         return BatchHeader.read(payload.array(), payload.arrayOffset());
     }

@@ -11,7 +11,6 @@ import io.quorate.node.api.Topology;
 import io.quorate.node.door.stream.AppendSession;
 import io.quorate.node.door.stream.OpenStreams;
 import io.quorate.node.seam.EventLoop;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -28,7 +27,6 @@ import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,8 +43,6 @@ final class ProduceConnection {
 
     /** A waiting batch notices a raised quota after this time at the latest. */
     private static final long MAX_RETRY_MILLIS = 250;
-
-    private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
 
     private final Connection connection;
     private final EventLoop loop;
@@ -125,16 +121,17 @@ final class ProduceConnection {
             for (PartitionProduceData data : topic.partitionData()) {
                 PartitionProduceResponse result = new PartitionProduceResponse().setIndex(data.index());
                 results.partitionResponses().add(result);
-                ByteBuffer records = data.records() instanceof MemoryRecords some ? some.buffer() : NO_RECORDS;
-                Optional<ProduceFailure> failure = ofTopic.isPresent() ? ofTopic : ProducePayloads.check(records);
+                Optional<ProduceFailure> failure =
+                        ofTopic.isPresent() ? ofTopic : ProducePayloads.check(data.records());
                 if (failure.isPresent()) {
                     answer.fail(result, failure.get());
                 } else {
                     long groupId = groupIds == null ? 0 : groupIds.groupIdOf(name.get(), data.index());
                     answer.countUp();
+                    ProducePayloads.Taken batch = ProducePayloads.take(data.records());
                     append(
                             new TopicPartition(name.get(), data.index(), groupId),
-                            new ProduceBatch(ProducePayloads.take(records), answer, result));
+                            new ProduceBatch(batch.payload(), batch.verified(), answer, result));
                 }
             }
         }

@@ -144,7 +144,12 @@ final class ProduceLane implements AppendSession.Outlet {
 
     private void offer() {
         state = State.OFFERED;
-        session().append(0, new IncomingBatch(waiting.element().payload(), OptionalLong.empty(), OptionalLong.empty()));
+        ProduceBatch batch = waiting.element();
+        session()
+                .append(
+                        0,
+                        new IncomingBatch(
+                                batch.payload(), batch.verified(), OptionalLong.empty(), OptionalLong.empty(), ""));
     }
 
     void close() {

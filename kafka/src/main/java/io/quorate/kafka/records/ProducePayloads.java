@@ -1,17 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.records;
 
+import io.quorate.node.door.stream.IncomingBatch;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.zip.CRC32C;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.BaseRecords;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordsSend;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Turns the records of a Produce request into a batch of version 2, which has Kafka's layout after its first 16 bytes
- * (docs/reference/record-batch.md). The partition verifies the checksum and the other fields.
+ * (docs/reference/record-batch.md). An I/O loop or the partition verifies the checksum and the other fields.
  */
 final class ProducePayloads {
     private static final int LENGTH_AT = 8;
@@ -26,7 +32,42 @@ final class ProducePayloads {
     /** Room for the other fields of a request with one batch. */
     private static final int MAX_ENVELOPE_BYTES = 1 << 10;
 
+    /** A batch in the place of the records from which it was taken. */
+    record Taken(Payload payload, boolean verified) implements BaseRecords {
+        @Override
+        public int sizeInBytes() {
+            return payload.size();
+        }
+
+        @Override
+        public RecordsSend<? extends BaseRecords> toSend() {
+            throw new UnsupportedOperationException("a request is never sent");
+        }
+    }
+
     private ProducePayloads() {}
+
+    /** Takes and verifies the batches of a request, on an I/O loop. Records that fail the check stay as they are. */
+    static void prepare(ProduceRequestData request) {
+        request.topicData().forEach(topic -> topic.partitionData().forEach(data -> {
+            if (check(data.records()).isEmpty()) {
+                Payload batch = take(data.records()).payload();
+                data.setRecords(new Taken(batch, IncomingBatch.isIntact(batch)));
+            }
+        }));
+    }
+
+    static Optional<ProduceFailure> check(@Nullable BaseRecords records) {
+        return records instanceof Taken ? Optional.empty() : check(bytesOf(records));
+    }
+
+    static Taken take(BaseRecords checked) {
+        return checked instanceof Taken taken ? taken : new Taken(take(bytesOf(checked)), false);
+    }
+
+    private static ByteBuffer bytesOf(@Nullable BaseRecords records) {
+        return records instanceof MemoryRecords some ? some.buffer() : ByteBuffer.allocate(0);
+    }
 
     /** Empty if the records are one batch of a kind that Quorate stores. */
     static Optional<ProduceFailure> check(ByteBuffer records) {

@@ -11,6 +11,7 @@ import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -38,6 +39,7 @@ public final class Apis {
     private final Map<Class<?>, ApiMessageType> typeOfRequest = new HashMap<>();
     private final Map<Short, Api<?>> byKey = new TreeMap<>();
     private final List<Consumer<ApiVersionsResponseData>> features = new ArrayList<>();
+    private Consumer<ProduceRequestData> prepare = request -> {};
 
     public Apis() {
         for (ApiMessageType type : ApiMessageType.values()) {
@@ -59,6 +61,15 @@ public final class Apis {
             throw new IllegalArgumentException(request + " is listed twice, or has no version " + newest);
         }
         byKey.put(type.apiKey(), new Api<>(type, request, oldest, newest, handler));
+    }
+
+    /** @param step does the work on a Produce request that needs no state; it runs only if an I/O loop parses the request */
+    public void prepareWith(Consumer<ProduceRequestData> step) {
+        prepare = step;
+    }
+
+    void prepare(ProduceRequestData request) {
+        prepare.accept(request);
     }
 
     /** Tells clients that one of Kafka's features is on at this level. */

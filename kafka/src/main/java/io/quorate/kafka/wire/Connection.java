@@ -13,13 +13,13 @@ import io.quorate.node.door.login.Origin;
 import io.quorate.node.door.login.Stranger;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.seam.EventLoop;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -45,7 +45,7 @@ public final class Connection {
     static final int MAX_FRAME_BYTES_BEFORE_LOGIN = 64 << 10;
 
     /** A key, a version, a correlation id and the length of a client id. */
-    private static final int MIN_FRAME_BYTES = 10;
+    static final int MIN_FRAME_BYTES = 10;
 
     /** librdkafka sends a Produce request for each partition, and does not wait for answers. */
     private static final int MAX_UNANSWERED = 1024;
@@ -60,6 +60,7 @@ public final class Connection {
 
     private final OpenConnections all;
     private final Socket socket;
+    private final ProduceFrames produces;
     private final Origin origin;
     /** The answer to every login, if the port has not admitted this connection. */
     private final Optional<Refusal> barred;
@@ -75,7 +76,7 @@ public final class Connection {
     private EventLoop.Timer watch = () -> {};
 
     /** A whole frame that cannot start yet. */
-    private byte @Nullable [] next;
+    private @Nullable Frame next;
 
     /** Takes the next frame if that is a message of SASL without a request's header. */
     private @Nullable Consumer<byte[]> bareReader;
@@ -97,14 +98,15 @@ public final class Connection {
     private boolean librdkafka;
     private boolean closed;
 
-    Connection(OpenConnections all, Socket socket, Origin origin, Optional<Refusal> barred) {
+    Connection(OpenConnections all, Socket socket, ProduceFrames produces, Origin origin, Optional<Refusal> barred) {
         this.all = all;
         this.loop = all.host.loop();
         this.socket = socket;
+        this.produces = produces;
         this.origin = origin;
         this.barred = barred;
         this.memory = all.memory.open(advance, this::close);
-        this.inbox = new Inbox(new FrameRules(), memory);
+        this.inbox = new Inbox(new FrameRules(), memory, produces::release);
         this.outbox = new Outbox(socket, loop, door().unread(), advance, this::close);
         this.activeNanos = loop.clock().nanoTime();
     }
@@ -185,6 +187,7 @@ public final class Connection {
             if (result instanceof Result.Ok<Caller> admitted) {
                 Optional<Caller> replaced = closed ? Optional.of(admitted.value()) : caller;
                 caller = Optional.of(admitted.value());
+                produces.onLogin();
                 awaitsTurn = false;
                 replaced.ifPresent(Caller::close);
             }
@@ -280,7 +283,7 @@ public final class Connection {
         if (next == null) {
             next = inbox.next();
         }
-        byte[] frame = next;
+        Frame frame = next;
         if (frame == null) {
             return false;
         }
@@ -288,13 +291,12 @@ public final class Connection {
         if (reader != null) {
             bareReader = null;
             next = null;
-            memory.finish(frame.length);
-            reader.accept(frame);
+            memory.finish(frame.heapBytes());
+            reader.accept(frame.bytes());
             return true;
         }
-        ByteBuffer head = ByteBuffer.wrap(frame);
-        short version = head.getShort(Short.BYTES);
-        Apis.Api<?> api = all.apis.find(head.getShort(0), version);
+        short version = frame.version();
+        Apis.Api<?> api = all.apis.find(frame.key(), version);
         if (!mayStart(api)) {
             return false;
         }
@@ -340,9 +342,11 @@ public final class Connection {
         return granted;
     }
 
-    private void start(Apis.Api<?> api, short version, byte[] frame) {
-        Request<?> request = new Request<>(this, api, version, frame);
-        memory.charge(request.heapBytes() - frame.length);
+    private void start(Apis.Api<?> api, short version, Frame frame) {
+        ParsedRequest parsed = frame.parsed();
+        Request<?> request = new Request<>(
+                this, api, parsed != null ? parsed : ParsedRequest.of(api, version, frame.bytes(), loop.clock()));
+        memory.charge(request.heapBytes() - frame.heapBytes());
         unanswered.add(request);
         if (api.serves(version)) {
             request.serve();
@@ -365,8 +369,10 @@ public final class Connection {
 
     private void checkSilence() {
         watch = loop.schedule(PATIENCE_NANOS, this::checkSilence);
-        long silentNanos = loop.clock().nanoTime() - activeNanos;
-        if (inbox.isInFrame() && wantsBytes() && silentNanos >= PATIENCE_NANOS) {
+        OptionalLong lastPart = produces.lastPartNanos();
+        long now = loop.clock().nanoTime();
+        long silentNanos = Math.min(now - activeNanos, now - lastPart.orElse(activeNanos));
+        if ((inbox.isInFrame() || lastPart.isPresent()) && wantsBytes() && silentNanos >= PATIENCE_NANOS) {
             close("it has sent a part of a frame, and then nothing for 10 s");
         } else if (unanswered.isEmpty() && silentNanos >= IDLE_NANOS) {
             close();
@@ -408,6 +414,17 @@ public final class Connection {
             } else {
                 activeNanos = loop.clock().nanoTime();
                 guard(() -> inbox.receive(bytes, advance));
+            }
+        }
+
+        @Override
+        public void onFrame(Frame frame) {
+            if (closed) {
+                produces.release(frame);
+            } else {
+                activeNanos = loop.clock().nanoTime();
+                inbox.receive(frame);
+                advance();
             }
         }
 

@@ -15,9 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** One request of a client, until it has its answer. Event loop only. */
 public final class Request<Q extends ApiMessage> {
-    /** All later headers begin with the same fields. */
-    private static final short OLDEST_HEADER = 1;
-
     private static final long MIN_PAUSE_MILLIS = 10;
 
     final Apis.Api<Q> api;
@@ -31,21 +28,12 @@ public final class Request<Q extends ApiMessage> {
     /** Null until the request is answered, and if the client expects no answer. */
     private @Nullable ApiMessage response;
 
-    /** Reads the request. An ApiVersions request in an unknown version counts as an empty one in version 0. */
-    Request(Connection connection, Apis.Api<Q> api, short version, byte[] frame) {
-        RequestReader reader = new RequestReader(frame, connection.loop.clock());
-        boolean known = api.serves(version);
+    Request(Connection connection, Apis.Api<Q> api, ParsedRequest parsed) {
         this.api = api;
         this.connection = connection;
-        this.header =
-                reader.read(new RequestHeaderData(), known ? api.type().requestHeaderVersion(version) : OLDEST_HEADER);
-        this.body = api.request().cast(api.type().newRequest());
-        if (known) {
-            reader.read(body, version);
-        } else {
-            header.setRequestApiVersion((short) 0);
-        }
-        this.heapBytes = frame.length + reader.heapBytes();
+        this.header = parsed.header();
+        this.body = api.request().cast(parsed.body());
+        this.heapBytes = parsed.heapBytes();
     }
 
     public Q body() {

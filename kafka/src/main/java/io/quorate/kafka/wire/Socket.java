@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The channel of one connection, as the deciding loop uses it. If an I/O loop owns the channel, that loop reads, decrypts,
- * encodes the responses and writes. Otherwise each step runs at once.
+ * parses Produce requests, encodes the responses and writes. Otherwise each step runs at once.
  */
 final class Socket {
     private static final Logger LOG = LoggerFactory.getLogger(Socket.class);
@@ -33,10 +33,16 @@ final class Socket {
     /** An I/O loop stops reading while this much is on its way, because the connection may want no more by then. */
     static final int MAX_BYTES_AHEAD = 32 << 10;
 
+    /** The same for whole frames, which have their room already. */
+    private static final int MAX_FRAME_BYTES_AHEAD = 1 << 20;
+
     /** Gets the events on the deciding loop, in order. */
     interface Listener {
         /** The listener releases the buffer. */
         void onBytes(ByteBuf bytes);
+
+        /** The listener {@linkplain ProduceFrames#release releases} the frame. */
+        void onFrame(Frame frame);
 
         void onInputEnded();
 
@@ -57,6 +63,7 @@ final class Socket {
     // The socket's loop's.
     private boolean mayRead = true;
     private int bytesAhead;
+    private long frameBytesAhead;
     private int unwritten;
 
     /** @param io empty if the deciding loop owns the channel */
@@ -70,12 +77,15 @@ final class Socket {
      *
      * @param connect runs on the deciding loop before all events
      */
-    void open(Function<Socket, Listener> connect) {
+    void open(ProduceFrames produces, Function<Socket, Listener> connect) {
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         channel.config().setOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES);
-        channel.pipeline().addLast(new Events());
+        channel.pipeline().addLast(new Events(produces));
         onDeciding(() -> listener = connect.apply(this));
-        channel.closeFuture().addListener(closed -> onDeciding(() -> listener().onClosed()));
+        channel.closeFuture().addListener(closed -> {
+            produces.close();
+            onDeciding(() -> listener().onClosed());
+        });
     }
 
     /** Starts or stops reading. Bytes that are on their way still arrive. */
@@ -128,7 +138,8 @@ final class Socket {
 
     private void updateReading() {
         assert channel.eventLoop().inEventLoop() : "only its own loop may use a socket";
-        channel.config().setAutoRead(mayRead && bytesAhead < MAX_BYTES_AHEAD);
+        channel.config()
+                .setAutoRead(mayRead && bytesAhead < MAX_BYTES_AHEAD && frameBytesAhead < MAX_FRAME_BYTES_AHEAD);
     }
 
     private Listener listener() {
@@ -154,6 +165,12 @@ final class Socket {
     }
 
     private final class Events extends ChannelInboundHandlerAdapter {
+        private final ProduceFrames produces;
+
+        private Events(ProduceFrames produces) {
+            this.produces = produces;
+        }
+
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             ByteBuf bytes = (ByteBuf) message;
@@ -163,13 +180,37 @@ final class Socket {
                 updateReading();
                 return;
             }
+            try {
+                produces.read(bytes, slice -> passOn(slice, bytes.capacity()), this::passOn);
+            } finally {
+                bytes.release();
+                // TLS may deliver bytes after the close.
+                if (!channel.isOpen()) {
+                    produces.close();
+                }
+            }
+            updateReading();
+        }
+
+        /** @param bufferBytes the whole buffer that the slice keeps alive */
+        private void passOn(ByteBuf bytes, int bufferBytes) {
             int count = bytes.readableBytes();
             bytesAhead += count;
-            updateReading();
-            io.get().toDeciding(bytes.capacity(), () -> {
+            io.orElseThrow().toDeciding(bufferBytes, () -> {
                 listener().onBytes(bytes);
                 onSocket(() -> {
                     bytesAhead -= count;
+                    updateReading();
+                });
+            });
+        }
+
+        private void passOn(Frame frame) {
+            frameBytesAhead += frame.heapBytes();
+            onDeciding(() -> {
+                listener().onFrame(frame);
+                onSocket(() -> {
+                    frameBytesAhead -= frame.heapBytes();
                     updateReading();
                 });
             });

@@ -2,13 +2,21 @@
 package io.quorate.kafka.records;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
 import io.quorate.wire.InvalidBatchException;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -52,5 +60,26 @@ class ProducePayloadsTest {
 
         assertEquals(SIZE, batch.array().length);
         assertValid(batch);
+    }
+
+    @Test
+    @DisplayName("counts as verified only if an I/O loop has found it intact")
+    void prepared() throws InvalidBatchException {
+        List<PartitionProduceData> partitions = Stream.of(
+                        batchIn(new byte[2 * SIZE]),
+                        batchIn(new byte[2 * SIZE]).put(SIZE - 1, (byte) 1),
+                        batchIn(new byte[2 * SIZE]).put(16, (byte) 1))
+                .map(batch -> new PartitionProduceData().setRecords(MemoryRecords.readableRecords(batch)))
+                .toList();
+        ProduceRequestData request = new ProduceRequestData();
+        request.topicData().add(new TopicProduceData().setPartitionData(partitions));
+
+        ProducePayloads.prepare(request);
+
+        ProducePayloads.Taken intact = ProducePayloads.take(partitions.get(0).records());
+        assertTrue(intact.verified());
+        assertValid(intact.payload());
+        assertFalse(ProducePayloads.take(partitions.get(1).records()).verified());
+        assertTrue(ProducePayloads.check(partitions.get(2).records()).isPresent());
     }
 }

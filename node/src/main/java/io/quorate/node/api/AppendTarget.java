@@ -31,13 +31,25 @@ public interface AppendTarget {
         append(batch, triedSince, OptionalLong.empty(), listener);
     }
 
+    /** Appends a batch that the partition must verify. */
+    default void append(
+            Payload batch, OptionalLong triedSince, OptionalLong expectedNextOffset, AppendListener listener) {
+        append(batch, false, triedSince, expectedNextOffset, listener);
+    }
+
     /**
      * Appends one encoded batch and takes ownership of its bytes. After the generation has ended, it refuses with
      * LEADERSHIP_LOST or NOT_LEADER. The listeners of one target are called in the order of their appends.
      *
+     * @param verified whether {@code BatchHeader.verify} has accepted these bytes in this process
      * @param triedSince for a retry: {@link #nextOffset} of the target that got the batch first, or a lower offset
      * @param expectedNextOffset the offset that the first record must get. If the log ends elsewhere, the batch is
      *     refused as OFFSET_CONFLICT and uses no sequence. A retry of a batch that is at this offset is a duplicate.
      */
-    void append(Payload batch, OptionalLong triedSince, OptionalLong expectedNextOffset, AppendListener listener);
+    void append(
+            Payload batch,
+            boolean verified,
+            OptionalLong triedSince,
+            OptionalLong expectedNextOffset,
+            AppendListener listener);
 }

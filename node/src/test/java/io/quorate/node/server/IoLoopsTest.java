@@ -24,6 +24,7 @@ import io.quorate.v1.AppendSessionResponse;
 import io.quorate.v1.GetTailRequest;
 import io.quorate.v1.GetTailResponse;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.wire.RecordBatchBuilder;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -137,6 +138,26 @@ class IoLoopsTest {
     }
 
     @Test
+    @DisplayName("verifies batches on an I/O loop, and vouches for no damaged one")
+    void checksums() {
+        RecordBatchBuilder records = new RecordBatchBuilder(200);
+        records.append(0, null, new byte[100], List.of());
+        byte[] intact = records.build(0, 0, 0);
+        byte[] damaged = intact.clone();
+        damaged[damaged.length - 10] ^= 1;
+        var client = send(0, 0);
+
+        for (byte[] bytes : List.of(intact, damaged, intact)) {
+            client.onNext(AppendSessionRequest.newBuilder()
+                    .setBatch(AppendSessionBatch.newBuilder().setBatch(ByteString.copyFrom(bytes)))
+                    .build());
+        }
+        awaitArrival();
+
+        assertEquals(List.of("verified", "0", "verified"), request(3));
+    }
+
+    @Test
     @DisplayName("is the default from four processors on")
     void defaults() {
         assertEquals(
@@ -209,7 +230,8 @@ class IoLoopsTest {
 
         @Override
         public void onNext(AppendSessionRequest request) {
-            note(String.valueOf(request.getBatch().getRequestId()));
+            AppendSessionBatch batch = request.getBatch();
+            note(RequestGuard.isVerified(batch.getBatch()) ? "verified" : String.valueOf(batch.getRequestId()));
         }
 
         @Override

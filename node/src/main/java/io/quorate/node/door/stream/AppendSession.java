@@ -244,7 +244,8 @@ public final class AppendSession {
         }
         Pending pending = new Pending(requestId, batch.payload(), trace);
         unrepeatableBatches += pending.idempotent ? 0 : 1;
-        requireNonNull(target).append(batch.payload(), batch.triedSince(), batch.expectedNextOffset(), pending);
+        requireNonNull(target)
+                .append(batch.payload(), batch.verified(), batch.triedSince(), batch.expectedNextOffset(), pending);
     }
 
     /** The outlet has passed on all results that it has got. */

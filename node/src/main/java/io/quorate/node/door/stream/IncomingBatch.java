@@ -3,21 +3,37 @@ package io.quorate.node.door.stream;
 
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
+import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * An encoded batch with the arguments of {@link io.quorate.node.api.AppendTarget#append}. The partition verifies the
- * bytes, and keeps them without a copy.
+ * An encoded batch with the arguments of {@link io.quorate.node.api.AppendTarget#append}. The partition keeps the
+ * bytes without a copy.
  *
+ * @param verified whether an I/O loop has found the batch {@linkplain #isIntact intact}; otherwise the partition verifies it
  * @param traceparent see {@link io.quorate.node.api.AppendTracer#begin}; the protocol limits its length
  */
 public record IncomingBatch(
-        Payload payload, OptionalLong triedSince, OptionalLong expectedNextOffset, String traceparent) {
-    /** A batch whose sender names no span. */
+        Payload payload,
+        boolean verified,
+        OptionalLong triedSince,
+        OptionalLong expectedNextOffset,
+        String traceparent) {
+    /** A batch that is not verified, and whose sender names no span. */
     public IncomingBatch(Payload payload, OptionalLong triedSince, OptionalLong expectedNextOffset) {
-        this(payload, triedSince, expectedNextOffset, "");
+        this(payload, false, triedSince, expectedNextOffset, "");
+    }
+
+    /** Verifies header and checksum, on any thread. The partition says what is wrong with a batch that fails. */
+    public static boolean isIntact(Payload batch) {
+        try {
+            BatchHeader.verify(batch.array(), batch.arrayOffset(), batch.size());
+            return true;
+        } catch (InvalidBatchException invalid) {
+            return false;
+        }
     }
 
     /** Reads the header of a batch without verifying it. Empty if the bytes are too few for a batch. */

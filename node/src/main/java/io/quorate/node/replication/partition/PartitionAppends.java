@@ -147,10 +147,15 @@ final class PartitionAppends {
 
         @Override
         public void append(
-                Payload batch, OptionalLong triedSince, OptionalLong expectedNextOffset, AppendListener listener) {
+                Payload batch,
+                boolean verified,
+                OptionalLong triedSince,
+                OptionalLong expectedNextOffset,
+                AppendListener listener) {
             // A bug in here must fail this replica, not the caller.
             replica.run(() -> {
-                Runnable decide = () -> decide(generation, sender, batch, triedSince, expectedNextOffset, listener);
+                Runnable decide =
+                        () -> decide(generation, sender, batch, verified, triedSince, expectedNextOffset, listener);
                 boolean early = isRecovering(generation) || isBetweenLeaders();
                 if (!early || !held.hold(batch.size(), decide)) {
                     decide.run();
@@ -176,6 +181,7 @@ final class PartitionAppends {
             long generation,
             AppendQueue.Sender sender,
             Payload batch,
+            boolean verified,
             OptionalLong triedSince,
             OptionalLong expectedNextOffset,
             AppendListener listener) {
@@ -189,7 +195,7 @@ final class PartitionAppends {
         }
         BatchHeader header;
         try {
-            header = verify(batch);
+            header = verified ? queue.widen(BatchHeader.read(batch.array(), batch.arrayOffset())) : verify(batch);
         } catch (InvalidBatchException invalid) {
             queue.addRefusal(sender, listener, PartitionRefusals.corrupt(invalid));
             return;

@@ -3,6 +3,7 @@ package io.quorate.node.protocol.rpc.guard;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.KnownLength;
@@ -80,6 +81,12 @@ public final class RequestGuard {
         return upload == null ? 0 : upload.parsedBytes;
     }
 
+    /** Whether an I/O loop has verified this batch of the request that the service is getting. Ask once. */
+    public static boolean isVerified(ByteString batch) {
+        UnfinishedRequests.Upload upload = UnfinishedRequests.upload();
+        return upload != null && upload.verified.take(batch);
+    }
+
     private void add(ServerServiceDefinition service, boolean forPeers) {
         ServiceDescriptor original = service.getServiceDescriptor();
         ServiceDescriptor.Builder descriptor =
@@ -138,7 +145,7 @@ public final class RequestGuard {
     }
 
     /** A request, or the reason why it was not parsed. */
-    private record Parsed<Q>(Result<Q> request, long heapBytes) {}
+    private record Parsed<Q>(Result<Q> request, long heapBytes, VerifiedBatches verified) {}
 
     /** gRPC calls it on the socket's loop, in the context of the call. */
     private final class Parser<Q> implements MethodDescriptor.Marshaller<Parsed<Q>> {
@@ -158,15 +165,18 @@ public final class RequestGuard {
             UnfinishedRequests.Upload upload = UnfinishedRequests.upload();
             long wireBytes = upload.release();
             if (upload.acceptedPeer) {
-                return new Parsed<>(new Result.Ok<>(type.parse(stream)), wireBytes);
+                return new Parsed<>(new Result.Ok<>(type.parse(stream)), wireBytes, VerifiedBatches.NONE);
             }
             try {
                 RequestParser parser = new RequestParser(MAX_PARTS);
                 InputStream bytes = stream instanceof KnownLength ? stream : inflation.inflate(stream, wireBytes);
                 Message request = parser.parse((Message) requireNonNull(type.getMessagePrototype()), bytes);
-                return new Parsed<>(new Result.Ok<>(type.getMessageClass().cast(request)), parser.heapBytes());
+                return new Parsed<>(
+                        new Result.Ok<>(type.getMessageClass().cast(request)),
+                        parser.heapBytes(),
+                        network.currentIoLoop().isPresent() ? VerifiedBatches.of(request) : VerifiedBatches.NONE);
             } catch (InvalidRequestException invalid) {
-                return new Parsed<>(new Result.Refused<>(invalid.refusal()), 0);
+                return new Parsed<>(new Result.Refused<>(invalid.refusal()), 0, VerifiedBatches.NONE);
             }
         }
     }
@@ -234,7 +244,12 @@ public final class RequestGuard {
                 return;
             }
             upload.parsedBytes = parsed.heapBytes();
+            upload.verified = parsed.verified();
             parsed.request().ifOkOrElse(service::onMessage, this::refuse);
+            if (!call.method.getType().clientSendsOneMessage()) {
+                // An idle stream must not keep its last batches alive.
+                upload.verified = VerifiedBatches.NONE;
+            }
             if (forPeers && call.answered && !call.closed && !upload.acceptedPeer) {
                 upload.close();
                 upload.acceptedPeer = true;

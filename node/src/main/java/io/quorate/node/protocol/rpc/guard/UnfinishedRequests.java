@@ -90,6 +90,9 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
         /** The heap of the last request that the service has got. It does not count towards the limit. Deciding loop only. */
         long parsedBytes;
 
+        /** Those of the request that the service is getting. Deciding loop only. */
+        VerifiedBatches verified = VerifiedBatches.NONE;
+
         /** Whether this is the stream of a peer whose hello was accepted. */
         volatile boolean acceptedPeer;
 

@@ -8,6 +8,7 @@ import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.node.protocol.rpc.TraceHeader;
 import io.quorate.node.protocol.rpc.UnparsedRecords;
+import io.quorate.node.protocol.rpc.guard.RequestGuard;
 import io.quorate.raft.log.Payload;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.AppendSessionBatch;
@@ -29,6 +30,7 @@ final class BatchRequests {
                 };
         return new IncomingBatch(
                 payload,
+                RequestGuard.isVerified(request.getBatch()),
                 Requests.optional(request.hasTriedSinceOffset(), "tried_since_offset", request.getTriedSinceOffset()),
                 Requests.optional(
                         request.hasExpectedNextOffset(), "expected_next_offset", request.getExpectedNextOffset()),
@@ -43,6 +45,7 @@ final class BatchRequests {
                 request.hasRecords()
                         ? PlainBatch.encode(request.getRecords(), ByteString.EMPTY, context)
                         : share(request.getBatch()),
+                RequestGuard.isVerified(request.getBatch()),
                 Requests.optional(request.hasTriedSinceOffset(), "tried_since_offset", request.getTriedSinceOffset()),
                 Requests.optional(
                         request.hasExpectedNextOffset(), "expected_next_offset", request.getExpectedNextOffset()),

@@ -97,7 +97,11 @@ final class FakeNodeApi implements NodeApi {
 
             @Override
             public void append(
-                    Payload batch, OptionalLong triedSince, OptionalLong expectedNextOffset, AppendListener listener) {
+                    Payload batch,
+                    boolean verified,
+                    OptionalLong triedSince,
+                    OptionalLong expectedNextOffset,
+                    AppendListener listener) {
                 appends.add(new Append(partition, batch, triedSince, listener));
             }
         });
