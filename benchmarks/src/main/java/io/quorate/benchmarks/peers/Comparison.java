@@ -41,7 +41,9 @@ public final class Comparison {
                 }
             }
         }
-        System.out.println("| | records/s | one record, ms | leader killed, ms | start, s |\n|---|---|---|---|---|");
+        System.out.println(
+                "| | records/s | one record, ms | leader killed, ms | start, s | the disk's own longest flush, ms |");
+        System.out.println("|---".repeat(6) + "|");
         results.forEach((name, trials) -> System.out.println(row(name, trials)));
     }
 
@@ -81,7 +83,8 @@ public final class Comparison {
                         cell(trials, Figures::recordsPerSecond, "%,.0f"),
                         cell(trials, Figures::latencyMillis, "%.2f"),
                         cell(trials, Figures::failoverMillis, "%,.0f"),
-                        cell(trials, Figures::startSeconds, "%.1f"))
+                        cell(trials, Figures::startSeconds, "%.1f"),
+                        cell(trials, Figures::flushMillis, "%,.0f"))
                 .collect(Collectors.joining(" | ", "| ", " |"));
     }
 

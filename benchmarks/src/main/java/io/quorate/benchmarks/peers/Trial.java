@@ -28,8 +28,14 @@ final class Trial implements AutoCloseable {
      * @param startSeconds   from the start of the processes to the first acknowledgement
      * @param latencyMillis  the median with one record in flight
      * @param failoverMillis the longest latency after the leader is killed
+     * @param flushMillis    the disk's own longest flush while the throughput was measured
      */
-    record Figures(double startSeconds, double recordsPerSecond, double latencyMillis, double failoverMillis) {}
+    record Figures(
+            double startSeconds,
+            double recordsPerSecond,
+            double latencyMillis,
+            double failoverMillis,
+            double flushMillis) {}
 
     private final Path directory;
     private final List<ProcessBuilder> commands = new ArrayList<>();
@@ -83,14 +89,23 @@ final class Trial implements AutoCloseable {
 
             // Each load has its own warm-up, because a change of load makes the JVMs compile again.
             load.recordsPerSecond(IN_FLIGHT, WARM_UP);
-            double recordsPerSecond = load.recordsPerSecond(IN_FLIGHT, MEASUREMENT);
+            double recordsPerSecond;
+            double flushMillis;
+            try (FlushProbe probe = probeDisk()) {
+                recordsPerSecond = load.recordsPerSecond(IN_FLIGHT, MEASUREMENT);
+                flushMillis = probe.longestNanos() / 1e6;
+            }
             load.latenciesMillis(WARM_UP.dividedBy(4));
             double[] latencies = load.latenciesMillis(MEASUREMENT);
 
             kill(client.leader());
             double[] afterKill = load.latenciesMillis(Duration.ofSeconds(1));
             return new Figures(
-                    startSeconds, recordsPerSecond, latencies[latencies.length / 2], afterKill[afterKill.length - 1]);
+                    startSeconds,
+                    recordsPerSecond,
+                    latencies[latencies.length / 2],
+                    afterKill[afterKill.length - 1],
+                    flushMillis);
         }
     }
 

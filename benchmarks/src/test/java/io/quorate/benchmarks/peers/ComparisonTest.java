@@ -19,11 +19,13 @@ class ComparisonTest {
     @Test
     @DisplayName("reports the median and the range of each figure")
     void medians() {
-        List<Figures> trials =
-                List.of(new Figures(3, 9_000, 0.5, 100), new Figures(1, 1_000, 4, 900), new Figures(8, 2_000, 1, 200));
+        List<Figures> trials = List.of(
+                new Figures(3, 9_000, 0.5, 100, 5),
+                new Figures(1, 1_000, 4, 900, 700),
+                new Figures(8, 2_000, 1, 200, 6));
 
         assertEquals(
-                "| log | 2,000 (1,000 to 9,000) | 1.00 (0.50 to 4.00) | 200 (100 to 900) | 3.0 (1.0 to 8.0) |",
+                "| log | 2,000 (1,000 to 9,000) | 1.00 (0.50 to 4.00) | 200 (100 to 900) | 3.0 (1.0 to 8.0) | 6 (5 to 700) |",
                 Comparison.row("log", trials));
     }
 
