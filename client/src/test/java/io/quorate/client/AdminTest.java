@@ -10,9 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
 import io.quorate.client.Admin.NodeAnswer;
+import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.fake.FakeCluster;
 import io.quorate.client.fake.FakeNode;
+import io.quorate.v1.ListTopicsResponse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -182,6 +184,32 @@ class AdminTest {
         assertTrue(error.getMessage().contains(cluster.node(1).address()), error.getMessage());
         assertTrue(error.getMessage().contains(cluster.node(2).address()), error.getMessage());
         assertTrue(error.getMessage().contains("onnection refused"), error.getMessage());
+    }
+
+    private void addPage(boolean more, String... names) {
+        ListTopicsResponse.Builder page = ListTopicsResponse.newBuilder().setMore(more);
+        for (String name : names) {
+            page.addTopics(cluster.topic().toBuilder().setName(name));
+        }
+        synchronized (cluster) {
+            cluster.pages.add(page.build());
+        }
+    }
+
+    @Test
+    @DisplayName("lists each topic once, even if an older node answers a later page with all topics")
+    void pages() {
+        addPage(true, "a", "b");
+        addPage(true, "c");
+        addPage(false, "a", "b", "c", "d");
+
+        List<TopicInfo> topics = client.admin().listTopics();
+
+        assertEquals(
+                List.of("a", "b", "c", "d"),
+                topics.stream().map(TopicInfo::name).toList());
+        assertEquals(1, cluster.count("ListTopics after 'b'"));
+        assertEquals(1, cluster.count("ListTopics after 'c'"));
     }
 
     @Test

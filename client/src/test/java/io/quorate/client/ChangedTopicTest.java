@@ -93,10 +93,11 @@ class ChangedTopicTest extends ProducerFixture {
     }
 
     @Test
-    @DisplayName("notices new partitions by itself, and uses them")
+    @DisplayName("is spared unchanged descriptions, notices new partitions by itself, and uses them")
     void morePartitions() throws Exception {
         Producer producer = producer();
         assertEquals(0, get(producer.send(recordOfKey("v"))).partition());
+        cluster.await(() -> cluster.count("Unchanged") > 0, "a question with a known digest");
 
         cluster.addPartitions(2);
 

@@ -81,6 +81,17 @@ final class ClusterDescription {
         return new RegistryTopology(metadata, peers, this);
     }
 
+    /** Has all that {@link #topic} reads. */
+    Topology.Version version() {
+        return new Topology.Version(
+                metadata.replica().appliedIndex(),
+                leaders.changes(),
+                metadata.members().stream()
+                        .filter(peers::takesPart)
+                        .map(NodeId::value)
+                        .toList());
+    }
+
     /** Returns the topics of users, by name. */
     List<ClusterView.TopicView> topics() {
         return metadata.registry().topics().values().stream()

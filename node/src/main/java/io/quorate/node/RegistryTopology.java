@@ -2,6 +2,7 @@
 package io.quorate.node;
 
 import io.quorate.node.api.ClusterSettings;
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
@@ -20,6 +21,24 @@ import java.util.function.Consumer;
 /** Answers look-ups from the registry and from the reports of the peers. Event loop only. */
 record RegistryTopology(MetadataService metadata, Peers peers, ClusterDescription description) implements Topology {
     private static final long JUST_LOST_MILLIS = 5_000;
+
+    @Override
+    public Version version() {
+        return description.version();
+    }
+
+    @Override
+    public List<String> topicsAfter(String name) {
+        return metadata.registry().topics().tailMap(name).values().stream()
+                .filter(topic -> !topic.isInternal() && !topic.name().equals(name))
+                .map(TopicState::name)
+                .toList();
+    }
+
+    @Override
+    public Optional<ClusterView.TopicView> describe(String topic) {
+        return metadata.registry().topic(topic).map(description::topic);
+    }
 
     @Override
     public List<Member> members() {

@@ -12,6 +12,7 @@ import io.quorate.v1.Consistency;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.DiskSpace;
 import io.quorate.v1.Group;
+import io.quorate.v1.ListTopicsResponse;
 import io.quorate.v1.Node;
 import io.quorate.v1.NodeState;
 import io.quorate.v1.Partition;
@@ -89,6 +90,9 @@ public final class FakeCluster implements AutoCloseable {
     public final List<FakeNode> nodes = new ArrayList<>();
     public final List<Log> partitions = new ArrayList<>();
     public final Deque<Step> script = new ArrayDeque<>();
+    /** The next answers to ListTopics. */
+    public final Deque<ListTopicsResponse> pages = new ArrayDeque<>();
+
     final List<Received> received = new ArrayList<>();
     public final List<String> requests = new ArrayList<>();
     /** The consistency of every read that was answered. */

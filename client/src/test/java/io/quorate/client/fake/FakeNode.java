@@ -35,6 +35,8 @@ import io.quorate.v1.FindOffsetRequest;
 import io.quorate.v1.FindOffsetResponse;
 import io.quorate.v1.GetTailRequest;
 import io.quorate.v1.GetTailResponse;
+import io.quorate.v1.ListTopicsRequest;
+import io.quorate.v1.ListTopicsResponse;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.MultiAppendRequest;
 import io.quorate.v1.MultiAppendResponse;
@@ -265,11 +267,27 @@ public final class FakeNode {
             synchronized (cluster) {
                 if (cluster.topicExists && request.getTopic().equals(FakeCluster.TOPIC)) {
                     Topic topic = ownView.orElseGet(cluster::topic);
-                    answer(
-                            responses,
-                            DescribeTopicResponse.newBuilder().setTopic(topic).build());
+                    DescribeTopicResponse.Builder response = DescribeTopicResponse.newBuilder();
+                    if (request.hasKnownDigest()) {
+                        response.setDigest(Integer.toHexString(topic.hashCode()));
+                    }
+                    if (response.hasDigest() && response.getDigest().equals(request.getKnownDigest())) {
+                        cluster.note("Unchanged@" + id);
+                    } else {
+                        response.setTopic(topic);
+                    }
+                    answer(responses, response.build());
                 } else {
                     responses.onError(unknownTopic());
+                }
+            }
+        }
+
+        @Override
+        public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> responses) {
+            if (!refused("ListTopics after '" + request.getAfter() + "'", responses)) {
+                synchronized (cluster) {
+                    answer(responses, cluster.pages.remove());
                 }
             }
         }

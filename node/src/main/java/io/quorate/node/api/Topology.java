@@ -25,6 +25,16 @@ public interface Topology {
      */
     record Member(int nodeId, String kafkaAddress, boolean inContact, boolean justLost) {}
 
+    /** While this stays equal, so does this node's description of every topic. It means nothing to another node. */
+    record Version(long registryIndex, long leaderChanges, List<Integer> nodesInContact) {}
+
+    Version version();
+
+    /** Returns the names of the users' topics that sort behind this one, in order. */
+    List<String> topicsAfter(String name);
+
+    Optional<ClusterView.TopicView> describe(String topic);
+
     /** Returns the members of the cluster, by id. */
     List<Member> members();
 

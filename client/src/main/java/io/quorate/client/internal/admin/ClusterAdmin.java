@@ -46,6 +46,7 @@ import io.quorate.v1.TopicConfig;
 import io.quorate.v1.TopicServiceGrpc;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -54,6 +55,8 @@ import java.util.concurrent.CompletionException;
 
 /** Turns the requests of {@link AsyncAdmin} into calls, and their answers into the public types. */
 public final class ClusterAdmin implements AsyncAdmin {
+    private static final int PARTITIONS_PER_PAGE = 2_000;
+
     private final Cluster cluster;
     /** Passes on to {@link Cluster} what answers say about topics. No caller waits for that. */
     private final LoopTasks notes;
@@ -144,14 +147,25 @@ public final class ClusterAdmin implements AsyncAdmin {
 
     @Override
     public CompletableFuture<List<TopicInfo>> listTopics() {
-        return MetadataRoute.ask(
-                        cluster,
-                        "list of topics",
-                        TopicServiceGrpc.getListTopicsMethod(),
-                        ListTopicsRequest.getDefaultInstance())
-                .thenApply(response -> response.getTopicsList().stream()
-                        .map(AdminAnswers::topic)
-                        .toList());
+        return listTopics(new ArrayList<>());
+    }
+
+    /** Asks in pages, so that a node with many partitions serves others in between. */
+    private CompletableFuture<List<TopicInfo>> listTopics(List<TopicInfo> found) {
+        String after = found.isEmpty() ? "" : found.get(found.size() - 1).name();
+        ListTopicsRequest request = ListTopicsRequest.newBuilder()
+                .setMaxPartitions(PARTITIONS_PER_PAGE)
+                .setAfter(after)
+                .build();
+        return MetadataRoute.ask(cluster, "list of topics", TopicServiceGrpc.getListTopicsMethod(), request)
+                .thenCompose(page -> {
+                    // An older node answers with all topics.
+                    page.getTopicsList().stream()
+                            .filter(topic -> topic.getName().compareTo(after) > 0)
+                            .map(AdminAnswers::topic)
+                            .forEach(found::add);
+                    return page.getMore() ? listTopics(found) : completedFuture(List.copyOf(found));
+                });
     }
 
     @Override

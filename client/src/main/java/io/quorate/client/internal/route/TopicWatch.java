@@ -40,6 +40,8 @@ public final class TopicWatch {
     private final Backoff pause = new Backoff(PERIOD, PERIOD);
 
     private Optional<Future<?>> timer = Optional.empty();
+    /** The last answer with a description. A node sends no description while it has the same digest. */
+    private DescribeTopicResponse last = DescribeTopicResponse.getDefaultInstance();
 
     TopicWatch(Cluster cluster, String topic) {
         this.cluster = cluster;
@@ -60,6 +62,7 @@ public final class TopicWatch {
         if (observers.isEmpty()) {
             timer.ifPresent(running -> running.cancel(false));
             timer = Optional.empty();
+            last = DescribeTopicResponse.getDefaultInstance();
         }
     }
 
@@ -80,15 +83,21 @@ public final class TopicWatch {
     }
 
     private void ask(NodeConnection node) {
+        DescribeTopicResponse known = last;
         node.unary(
                 tasks,
                 TopicServiceGrpc.getDescribeTopicMethod(),
-                DescribeTopicRequest.newBuilder().setTopic(topic).build(),
+                DescribeTopicRequest.newBuilder()
+                        .setTopic(topic)
+                        .setKnownDigest(known.getDigest())
+                        .build(),
                 CALL_TIMEOUT_NANOS,
                 new NodeConnection.Answer<DescribeTopicResponse>() {
                     @Override
                     public void onAnswer(DescribeTopicResponse response) {
-                        cluster.merge(response.getTopic());
+                        last = response.hasTopic() ? response : known;
+                        // Observers retry their work with each description, even an unchanged one.
+                        cluster.merge(last.getTopic());
                     }
 
                     @Override

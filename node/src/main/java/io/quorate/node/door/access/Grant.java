@@ -7,11 +7,14 @@ import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.Topology;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.Decision;
 import io.quorate.node.cluster.security.Rule;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.door.login.Credentials;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
@@ -91,6 +94,32 @@ public final class Grant {
 
     public List<TopicView> topics() {
         return show(node().topics(), VisibleParts::ofTopics);
+    }
+
+    /** @param more whether further topics follow that the caller may describe */
+    public record TopicPage(List<TopicView> topics, boolean more) {}
+
+    /**
+     * Returns the topics behind a name, up to the one that brings the page to {@code maxPartitions}. A node that
+     * has not caught up since its start returns all that it knows.
+     */
+    public TopicPage topicsAfter(String name, long maxPartitions) {
+        Optional<Topology> topology = node().topology();
+        if (topology.isEmpty()) {
+            return new TopicPage(
+                    topics().stream()
+                            .filter(topic -> topic.name().compareTo(name) > 0)
+                            .toList(),
+                    false);
+        }
+        Iterator<String> names = visibleTopics(topology.get().topicsAfter(name)).iterator();
+        List<TopicView> page = new ArrayList<>();
+        for (long partitions = 0; names.hasNext() && partitions < maxPartitions; ) {
+            TopicView topic = topology.get().describe(names.next()).orElseThrow();
+            page.add(topic);
+            partitions += topic.partitions().size();
+        }
+        return new TopicPage(page, names.hasNext());
     }
 
     /** Returns those of the topics that the caller may describe. */

@@ -57,6 +57,8 @@ public final class TopicGrpcService implements BindableService {
     }
 
     private static final class Handlers extends TopicServiceGrpc.TopicServiceImplBase {
+        private final TopicDescriptions descriptions = new TopicDescriptions();
+
         @Override
         public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> client) {
             try {
@@ -81,7 +83,12 @@ public final class TopicGrpcService implements BindableService {
             Grant grant = CurrentCall.grant();
             grant.node().whenCurrent(() -> {
                 ListTopicsResponse.Builder response = ListTopicsResponse.newBuilder();
-                grant.topics().forEach(topic -> response.addTopics(ViewCodec.toProto(topic)));
+                long limit = Integer.toUnsignedLong(request.getMaxPartitions());
+                Grant.TopicPage page = grant.topicsAfter(request.getAfter(), limit == 0 ? Long.MAX_VALUE : limit);
+                page.topics().forEach(topic -> response.addTopics(ViewCodec.toProto(topic)));
+                if (limit > 0) {
+                    response.setMore(page.more());
+                }
                 Answers.send(client, response.build());
             });
         }
@@ -93,10 +100,7 @@ public final class TopicGrpcService implements BindableService {
                     grant.node(),
                     new TopicPartition(request.getTopic(), 0),
                     client,
-                    () -> Answers.send(
-                            client, grant.node().topic(request.getTopic()), topic -> DescribeTopicResponse.newBuilder()
-                                    .setTopic(ViewCodec.withDefaults(topic))
-                                    .build()));
+                    () -> Answers.send(client, descriptions.of(request, grant.node()), response -> response));
         }
 
         @Override

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.gson.JsonObject;
 import io.quorate.node.protocol.http.SecuredNode.Visitor;
 import java.nio.file.Path;
 import java.util.List;
@@ -50,6 +51,46 @@ class HiddenNamesTest {
         }
         assertTrue(node.admin.get("/v1/whoami").body().contains("merger-plans"));
         assertTrue(node.admin.get("/v1/acls?principal=ann").body().contains("merger-2"));
+    }
+
+    private static String page(Visitor visitor, String query) throws Exception {
+        JsonObject page = json(visitor.get("/v1/topics?" + query).body());
+        return page.getAsJsonArray("topics").asList().stream()
+                        .map(topic -> topic.getAsJsonObject().get("name").getAsString())
+                        .toList()
+                + " " + page.get("more");
+    }
+
+    @Test
+    @DisplayName("neither fill a page of topics nor announce another")
+    void pages() throws Exception {
+        List<String> topics = List.of("p1", "p2-hidden", "p3", "p4", "p5-hidden");
+        for (String topic : topics) {
+            node.admin.post("/v1/topics", "{'topic': '" + topic + "', 'partitions': 2}");
+        }
+        Visitor eve = node.user("eve", "allow read topic p1", "allow read topic p3", "allow read topic p4");
+
+        assertEquals("[p1, p3] true", page(eve, "maxPartitions=3"));
+        assertEquals("[p4] false", page(eve, "maxPartitions=1&after=p3"));
+        assertEquals("[p1, p3, p4] false", page(eve, "maxPartitions=4294967295"));
+        assertEquals("[p3, p4] null", page(eve, "after=p2"));
+        assertEquals("[p4] true", page(node.admin, "maxPartitions=1&after=p3"));
+
+        for (String topic : topics) {
+            assertEquals(200, node.admin.status("DELETE", "/v1/topics/" + topic));
+        }
+    }
+
+    @Test
+    @DisplayName("are refused to a user who knows their digest")
+    void digest() throws Exception {
+        String digest = json(node.admin
+                        .get("/v1/topics/orders?knownDigest=none")
+                        .body())
+                .get("digest")
+                .getAsString();
+
+        assertEquals(403, node.user("dan").status("GET", "/v1/topics/orders?knownDigest=" + digest));
     }
 
     @Test
