@@ -153,13 +153,17 @@ public final class Leaders implements TickedReplicas.LeaderLists {
         return peer(node).isCurrent && !confirms(node, groupId, generation);
     }
 
-    /** Returns the placement whose members the group has committed, by the list of its leader; 0 if none is known. */
+    /**
+     * Returns the highest placement whose members the group has committed; 0 if none is known. Every list counts, since
+     * a replica that is being removed may know a later generation that never gets a leader.
+     */
     public int settledPlacement(long groupId) {
-        return of(groupId)
-                .leader()
-                .map(node -> peer(node).list.get(groupId))
-                .map(PeerMessage.Leadership::placement)
-                .orElse(0);
+        int highest = 0;
+        for (Peer peer : byNode.values()) {
+            PeerMessage.Leadership told = peer.list.get(groupId);
+            highest = told == null ? highest : Math.max(highest, told.placement());
+        }
+        return highest;
     }
 
     /** Records that {@code node} has stopped leading the group. */

@@ -40,6 +40,17 @@ class LeadersTest {
     }
 
     @Test
+    @DisplayName("a finished move is seen even if a later generation without a leader is known")
+    void settledDespiteLaterGeneration() {
+        leaders.observe(GROUP, 6, Optional.empty());
+
+        list(N1, new Leadership(GROUP, 5, 3));
+
+        holds("nobody in 6");
+        assertEquals(3, leaders.settledPlacement(GROUP));
+    }
+
+    @Test
     @DisplayName("a new generation clears the old leader, and keeps its own leader once that is known")
     void generationWithoutLeader() {
         leaders.observe(GROUP, 5, Optional.of(N1));
