@@ -345,7 +345,11 @@ public final class Connection {
     private void start(Apis.Api<?> api, short version, Frame frame) {
         ParsedRequest parsed = frame.parsed();
         Request<?> request = new Request<>(
-                this, api, parsed != null ? parsed : ParsedRequest.of(api, version, frame.bytes(), loop.clock()));
+                this,
+                api,
+                parsed != null
+                        ? parsed
+                        : ParsedRequest.of(api, version, frame.bytes(), loop.clock(), RequestReader.MAX_FIELDS));
         memory.charge(request.heapBytes() - frame.heapBytes());
         unanswered.add(request);
         if (api.serves(version)) {

@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.apache.kafka.common.message.ProduceRequestData;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,24 +67,9 @@ public final class OpenConnections implements Protocol.Connections {
 
     /** Runs on the socket's loop. */
     private void connect(Channel channel, Origin origin, Optional<Refusal> barred) {
-        ProduceFrames produces =
-                new ProduceFrames(cutBytes, this::parse, host.loop().clock());
+        ProduceFrames produces = new ProduceFrames(cutBytes, apis, host.loop().clock());
         new Socket(channel, host.network().currentIoLoop())
                 .open(produces, socket -> start(new Connection(this, socket, produces, origin, barred)));
-    }
-
-    /** Runs on an I/O loop. A bad frame stays unparsed, so that the connection refuses it after all earlier requests. */
-    private Frame parse(byte[] bytes) {
-        Frame unparsed = new Frame(bytes, null);
-        try {
-            Apis.Api<?> api = apis.find(unparsed.key(), unparsed.version());
-            ParsedRequest request =
-                    ParsedRequest.of(api, unparsed.version(), bytes, host.loop().clock());
-            apis.prepare((ProduceRequestData) request.body());
-            return new Frame(bytes, request);
-        } catch (BadFrameException bad) {
-            return unparsed;
-        }
     }
 
     private Socket.Listener start(Connection connection) {

@@ -15,8 +15,8 @@ record ParsedRequest(RequestHeaderData header, ApiMessage body, long heapBytes) 
     private static final short OLDEST_HEADER = 1;
 
     /** An ApiVersions request in an unknown version counts as an empty one in version 0. Any thread. */
-    static ParsedRequest of(Apis.Api<?> api, short version, byte[] frame, Clock clock) {
-        RequestReader reader = new RequestReader(frame, clock);
+    static ParsedRequest of(Apis.Api<?> api, short version, byte[] frame, Clock clock, int maxFields) {
+        RequestReader reader = new RequestReader(frame, clock, maxFields);
         boolean known = api.serves(version);
         RequestHeaderData header =
                 reader.read(new RequestHeaderData(), known ? api.type().requestHeaderVersion(version) : OLDEST_HEADER);

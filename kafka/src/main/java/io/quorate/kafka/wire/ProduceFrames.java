@@ -6,8 +6,8 @@ import io.quorate.node.seam.Clock;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,10 +22,19 @@ final class ProduceFrames {
     /** Twice the default limit of Kafka's clients. */
     static final int MAX_FRAME_BYTES = 2 << 20;
 
+    /**
+     * No quota and no slice of time holds back an I/O loop, and it serves peers too. So it parses only a request whose
+     * objects and time are small beside its bytes. An ordinary batch has three fields.
+     */
+    private static final int MAX_FIELDS = 4_096;
+
+    private static final int FREE_FIELDS = 32;
+    private static final int BYTES_PER_FIELD = 32;
+
     private static final int HEAD_BYTES = Integer.BYTES + Short.BYTES;
 
     private final AtomicLong portBytes;
-    private final Function<byte[], Frame> parse;
+    private final Apis apis;
     private final Clock clock;
     private volatile boolean loggedIn;
     private volatile OptionalLong lastPartNanos = OptionalLong.empty();
@@ -39,9 +48,9 @@ final class ProduceFrames {
     private int lengthBytes;
     private long missingBytes;
 
-    ProduceFrames(AtomicLong portBytes, Function<byte[], Frame> parse, Clock clock) {
+    ProduceFrames(AtomicLong portBytes, Apis apis, Clock clock) {
         this.portBytes = portBytes;
-        this.parse = parse;
+        this.apis = apis;
         this.clock = clock;
     }
 
@@ -86,7 +95,7 @@ final class ProduceFrames {
             input.readBytes(frame, filled, count);
             filled += count;
             if (filled == frame.length) {
-                Frame whole = parse.apply(frame);
+                Frame whole = parse(frame);
                 portBytes.addAndGet(whole.heapBytes() - frame.length);
                 frame = null;
                 onFrame.accept(whole);
@@ -99,6 +108,23 @@ final class ProduceFrames {
         if (frame != null) {
             portBytes.addAndGet(-frame.length);
             frame = null;
+        }
+    }
+
+    /** Any other frame stays unparsed. The connection parses or refuses it in its turn, after all earlier requests. */
+    private Frame parse(byte[] bytes) {
+        Frame unparsed = new Frame(bytes, null);
+        if (portBytes.get() > MAX_PORT_BYTES) {
+            return unparsed;
+        }
+        try {
+            int maxFields = Math.min(MAX_FIELDS, FREE_FIELDS + bytes.length / BYTES_PER_FIELD);
+            Apis.Api<?> api = apis.find(unparsed.key(), unparsed.version());
+            ParsedRequest request = ParsedRequest.of(api, unparsed.version(), bytes, clock, maxFields);
+            apis.prepare((ProduceRequestData) request.body());
+            return new Frame(bytes, request);
+        } catch (BadFrameException badOrCostly) {
+            return unparsed;
         }
     }
 

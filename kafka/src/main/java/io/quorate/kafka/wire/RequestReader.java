@@ -36,6 +36,7 @@ final class RequestReader extends ByteBufferAccessor {
     static final int MAX_NAMES_PER_HASH = 32;
 
     private final Clock clock;
+    private final int maxFields;
 
     /** The distinct strings and ids by hash code. Only those after the first look count, so small requests pay nothing. */
     private final Map<Integer, List<Object>> names = new HashMap<>();
@@ -45,7 +46,12 @@ final class RequestReader extends ByteBufferAccessor {
     private long copiedBytes;
 
     RequestReader(byte[] frame, Clock clock) {
+        this(frame, clock, MAX_FIELDS);
+    }
+
+    RequestReader(byte[] frame, Clock clock, int maxFields) {
         super(ByteBuffer.wrap(frame));
+        this.maxFields = maxFields;
         this.clock = clock;
     }
 
@@ -61,7 +67,7 @@ final class RequestReader extends ByteBufferAccessor {
             throw new BadFrameException("its "
                     + message.getClass().getSimpleName().replace("Data", "")
                     + " is malformed at byte " + buffer().position() + " of " + buffer().limit()
-                    + ": a length there exceeds the frame, or an array has more than " + MAX_FIELDS + " elements");
+                    + ": a length there exceeds the frame, or an array has more than " + maxFields + " elements");
         }
     }
 
@@ -73,7 +79,7 @@ final class RequestReader extends ByteBufferAccessor {
     /** The codec compares the length of each array with this, and then takes the memory for all elements. */
     @Override
     public int remaining() {
-        return Math.min(super.remaining(), MAX_FIELDS);
+        return Math.min(super.remaining(), maxFields);
     }
 
     @Override
@@ -137,9 +143,9 @@ final class RequestReader extends ByteBufferAccessor {
     }
 
     private void count() {
-        if (++fields > MAX_FIELDS) {
+        if (++fields > maxFields) {
             throw new BadFrameException(
-                    "its request has more than " + MAX_FIELDS + " fields; send several smaller requests");
+                    "its request has more than " + maxFields + " fields; send several smaller requests");
         }
         if (fields % FIELDS_PER_LOOK == 0) {
             checkTime();

@@ -9,10 +9,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.quorate.kafka.ManualLoop;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.RequestUtils;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -22,9 +30,10 @@ class ProduceFramesTest implements FrameReader.Rules {
     private static final int FETCH = 1;
 
     private final ManualLoop loop = new ManualLoop();
+    private final Apis apis = new Apis();
     private final AtomicLong portBytes = new AtomicLong();
     private final RequestMemory memory = new RequestMemory(64 << 20, loop);
-    private final ProduceFrames produces = new ProduceFrames(portBytes, bytes -> new Frame(bytes, null), loop.clock());
+    private final ProduceFrames produces = new ProduceFrames(portBytes, apis, loop.clock());
     private final Inbox inbox = new Inbox(this, memory.open(() -> {}, why -> {}), produces::release);
     private int cut;
 
@@ -123,6 +132,54 @@ class ProduceFramesTest implements FrameReader.Rules {
         inbox.close();
 
         assertEquals(0, portBytes.get());
+    }
+
+    @Test
+    @DisplayName("parses a request with many batches, but not one that is mostly fields")
+    void costly() {
+        apis.add(ProduceRequestData.class, 3, 13, request -> {});
+        produces.onLogin();
+
+        read(produce(1, 70));
+        read(produce(1_000, 200));
+        read(produce(1_000, 0));
+        read(produce(3_000, 200));
+
+        assertEquals(
+                List.of(true, true, false, false),
+                Stream.generate(() -> inbox.next().parsed() != null).limit(4).toList());
+        assertEquals(0, portBytes.get());
+    }
+
+    @Test
+    @DisplayName("parses no further request once the objects of others have used up the room")
+    void noRoomForObjects() {
+        apis.add(ProduceRequestData.class, 3, 13, request -> {});
+        produces.onLogin();
+        ByteBuf request = produce(1, 200);
+
+        read(request.readRetainedSlice(100));
+        portBytes.addAndGet(ProduceFrames.MAX_PORT_BYTES);
+        read(request);
+
+        assertNull(inbox.next().parsed());
+    }
+
+    private static ByteBuf produce(int partitions, int batchBytes) {
+        short version = 12;
+        TopicProduceData topic = new TopicProduceData().setName("orders");
+        for (int i = 0; i < partitions; i++) {
+            topic.partitionData()
+                    .add(new PartitionProduceData()
+                            .setIndex(i)
+                            .setRecords(MemoryRecords.readableRecords(ByteBuffer.allocate(batchBytes))));
+        }
+        ProduceRequestData body = new ProduceRequestData();
+        body.topicData().add(topic);
+        RequestHeaderData header =
+                new RequestHeaderData().setRequestApiVersion(version).setClientId("an-application");
+        ByteBuffer bytes = RequestUtils.serialize(header, (short) 2, body, version);
+        return Unpooled.buffer().writeInt(bytes.remaining()).writeBytes(bytes);
     }
 
     private static ByteBuf frame(int key, int length) {
