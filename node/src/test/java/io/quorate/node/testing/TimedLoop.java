@@ -39,11 +39,17 @@ public final class TimedLoop implements EventLoop {
         runAll();
         for (Event next = next(end); next != null; next = next(end)) {
             timers.remove(next);
-            nowNanos = next.atNanos;
+            nowNanos = Math.max(nowNanos, next.atNanos);
             next.task.run();
             runAll();
         }
         nowNanos = end;
+    }
+
+    /** Advances the clock as a pause of the process does: the timers that were due run late. */
+    public void pause(Duration time) {
+        nowNanos += time.toNanos();
+        pass(Duration.ZERO);
     }
 
     private Event next(long end) {

@@ -18,6 +18,9 @@ final class ForwardChannels {
     /** A live peer sends its status every second. gRPC's own pings notice a hung process only after 15 seconds. */
     private static final long MAX_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+    /** A timer that is this late shows a pause of this process. I/O loops then get as long to bring the waiting statuses. */
+    private static final long HAND_OVER_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
     private record Watched(ManagedChannel channel, EventLoop.Timer silence) {}
 
     private final EventLoop loop;
@@ -55,6 +58,13 @@ final class ForwardChannels {
     }
 
     private Watched watch(NodeId peer, ManagedChannel channel) {
-        return new Watched(channel, loop.schedule(MAX_SILENCE_NANOS, () -> close(peer)));
+        long dueNanos = loop.clock().nanoTime() + MAX_SILENCE_NANOS;
+        return new Watched(channel, loop.schedule(MAX_SILENCE_NANOS, () -> {
+            if (loop.clock().nanoTime() - dueNanos < HAND_OVER_NANOS) {
+                close(peer);
+            } else {
+                channels.put(peer, new Watched(channel, loop.schedule(HAND_OVER_NANOS, () -> close(peer))));
+            }
+        }));
     }
 }

@@ -40,4 +40,19 @@ class ForwardChannelsTest {
         assertFalse(channels.to(PEER).isShutdown());
         channels.closeAll();
     }
+
+    @Test
+    @DisplayName("outlasts a pause of this node if its peer is heard just afterwards, and closes otherwise")
+    void ownPause() {
+        ManagedChannel channel = channels.to(PEER);
+
+        loop.pause(Duration.ofSeconds(10));
+        channels.heardFrom(PEER);
+        loop.pass(Duration.ofSeconds(1));
+        assertFalse(channel.isShutdown());
+
+        loop.pause(Duration.ofSeconds(10));
+        loop.pass(Duration.ofSeconds(1));
+        assertTrue(channel.isShutdown());
+    }
 }
