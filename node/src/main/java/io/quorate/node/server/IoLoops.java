@@ -29,6 +29,7 @@ final class IoLoops implements NetworkThread {
 
     private final NettyEventLoop deciding;
     private final NettyEventLoop.Loops group;
+    private final SocketMemory memory;
     private final List<IoLoop> loops = new ArrayList<>();
 
     /**
@@ -37,15 +38,16 @@ final class IoLoops implements NetworkThread {
      */
     IoLoops(String prefix, int count, NettyEventLoop deciding, Consumer<Throwable> onUncaught) {
         this.deciding = deciding;
+        this.memory = new SocketMemory(count);
         this.group = new NettyEventLoop.Loops(count, ServerThreads.forLoops(prefix));
         SingleThreadEventLoop decider = (SingleThreadEventLoop) deciding.group().next();
         Crossing.Limits input = new Crossing.Limits(MAX_WAITING_BYTES / count, STALL_NANOS);
         for (EventExecutor executor : group) {
             SingleThreadEventLoop own = (SingleThreadEventLoop) executor;
-            loops.add(new Member(
-                    own,
-                    new Crossing(own, decider, input, onUncaught),
-                    new Crossing(decider, own, Crossing.Limits.NONE, onUncaught)));
+            Crossing in = new Crossing(own, decider, input, onUncaught);
+            // A loop with quiet connections must notice a stall too.
+            own.scheduleWithFixedDelay(() -> in.add(() -> {}), STALL_NANOS, STALL_NANOS, TimeUnit.NANOSECONDS);
+            loops.add(new Member(own, in, new Crossing(decider, own, Crossing.Limits.NONE, onUncaught)));
         }
     }
 
@@ -61,7 +63,7 @@ final class IoLoops implements NetworkThread {
                 return Optional.of(loop);
             }
         }
-        throw new IllegalStateException(Thread.currentThread().getName() + " is no I/O loop");
+        return Optional.empty();
     }
 
     @Override
@@ -87,7 +89,7 @@ final class IoLoops implements NetworkThread {
     /** All loops share one pool, so that the node's off-heap memory does not grow with their number. */
     @Override
     public SocketMemory memory() {
-        return deciding.memory();
+        return memory;
     }
 
     /** Closes the remaining sockets and ends the threads. Returns false on a timeout. */

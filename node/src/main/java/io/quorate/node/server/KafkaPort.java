@@ -62,7 +62,7 @@ final class KafkaPort {
                 .orElseThrow(() -> new ServerStartException(
                         "kafka.listen is set, but the library quorate-kafka is missing; add it to the class path"));
         this.accepted = new DefaultChannelGroup(loop.group().next());
-        ChannelFuture bound = loop.memory()
+        ChannelFuture bound = network.memory()
                 .giveTo(new ServerBootstrap())
                 .group(loop.group(), network.group())
                 .channel(loop.serverChannelType())

@@ -36,6 +36,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -52,6 +53,12 @@ class IoLoopsTest {
     private final IoLoops io = new IoLoops("port-io-", 4, loop, fatal::add);
     private final Sessions sessions = new Sessions();
     private final CompletableFuture<Void> released = new CompletableFuture<>();
+    private final List<Thread> threads = IntStream.range(0, 4)
+            .mapToObj(number -> CompletableFuture.supplyAsync(
+                            Thread::currentThread,
+                            io.ioLoop(number).orElseThrow().group())
+                    .join())
+            .toList();
     private Server server;
     private ManagedChannel channel;
 
@@ -63,7 +70,7 @@ class IoLoopsTest {
                 io,
                 MIB,
                 new UnreadBudget(MIB, loop));
-        new RequestGuard(builder, io, loop.clock(), 64 * MIB).addService(sessions.bindService());
+        new RequestGuard(builder, io, loop.clock(), 16 * MIB).addService(sessions.bindService());
         server = builder.build().start();
         channel = ServerCluster.connect(server.getPort());
     }
@@ -117,21 +124,37 @@ class IoLoopsTest {
     }
 
     @Test
-    @DisplayName("stops serving its sockets while the deciding loop hangs, and goes on afterwards")
+    @DisplayName("ends no writer as unfinished because the deciding loop pauses")
+    void pause() {
+        sessions.takesEach = true;
+        var clients = Stream.generate(() -> send(0, 0)).limit(4).toList();
+        awaitArrival();
+
+        loop.execute(released::join);
+        for (int id = 0; id < 100; id++) {
+            AppendSessionRequest request = batch(id, 64 << 10);
+            clients.forEach(client -> client.onNext(request));
+        }
+        Await.until(
+                "an I/O loop that waits",
+                () -> threads.stream().anyMatch(IoLoopsTest::waits)
+                        || io.memory().heldBytes() > 16 * MIB);
+        released.complete(null);
+
+        Await.until("all requests", () -> sessions.events.size() == 400 || sessions.events.contains("cancelled"));
+        assertFalse(sessions.events.contains("cancelled"));
+    }
+
+    @Test
+    @DisplayName("stops serving its sockets, quiet ones too, while the deciding loop hangs, and goes on afterwards")
     void stalled() {
         var client = send(0, 0);
         awaitArrival();
         request(Integer.MAX_VALUE);
-        List<Thread> threads = Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> thread.getName().startsWith("port-io-"))
-                .toList();
 
         loop.execute(released::join);
 
-        Await.until("an I/O loop that waits", () -> {
-            client.onNext(batch(0, 0));
-            return threads.stream().anyMatch(thread -> thread.getState() == Thread.State.TIMED_WAITING);
-        });
+        Await.until("all I/O loops wait", () -> threads.stream().allMatch(IoLoopsTest::waits));
         released.complete(null);
         client.onCompleted();
         Await.until("the end of the call", () -> sessions.events.contains("completed"));
@@ -165,6 +188,11 @@ class IoLoopsTest {
                 IntStream.of(1, 3, 4, 9, 16, 128)
                         .mapToObj(ThreadsConfig::defaultIoLoops)
                         .toList());
+    }
+
+    /** In a wait for sockets, a thread counts as running. */
+    private static boolean waits(Thread thread) {
+        return thread.getState() == Thread.State.TIMED_WAITING;
     }
 
     private ClientCallStreamObserver<AppendSessionRequest> send(int requests, int bytes) {
@@ -213,13 +241,32 @@ class IoLoopsTest {
         final CompletableFuture<ServerCallStreamObserver<AppendSessionResponse>> call = new CompletableFuture<>();
         final List<String> events = new CopyOnWriteArrayList<>();
         final Set<String> threads = ConcurrentHashMap.newKeySet();
+        volatile boolean takesEach;
 
         @Override
         public StreamObserver<AppendSessionRequest> appendSession(StreamObserver<AppendSessionResponse> client) {
             var started = (ServerCallStreamObserver<AppendSessionResponse>) client;
             started.disableAutoRequest();
             call.complete(started);
-            return this;
+            if (!takesEach) {
+                return this;
+            }
+            started.request(1);
+            return new StreamObserver<>() {
+                @Override
+                public void onNext(AppendSessionRequest request) {
+                    Sessions.this.onNext(request);
+                    started.request(1);
+                }
+
+                @Override
+                public void onError(Throwable cause) {
+                    Sessions.this.onError(cause);
+                }
+
+                @Override
+                public void onCompleted() {}
+            };
         }
 
         @Override

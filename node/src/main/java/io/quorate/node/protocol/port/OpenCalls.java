@@ -83,7 +83,7 @@ public final class OpenCalls implements ServerInterceptor {
         if (loop.inEventLoop()) {
             task.run();
         } else {
-            loop.execute(task);
+            network.currentIoLoop().ifPresentOrElse(io -> io.toDeciding(task), () -> loop.execute(task));
         }
     }
 

@@ -12,7 +12,7 @@ public interface NetworkThread {
     /** The loops that own the sockets. */
     EventLoopGroup group();
 
-    /** The I/O loop that calls this; empty if the deciding loop owns the sockets. */
+    /** The I/O loop that calls this; empty on any other thread. */
     default Optional<IoLoop> currentIoLoop() {
         return Optional.empty();
     }

@@ -25,15 +25,25 @@ public final class SocketMemory {
 
     private static final int HEAP_ARENAS = 0;
 
-    private final PooledByteBufAllocator allocator = new PooledByteBufAllocator(
-            true,
-            HEAP_ARENAS,
-            DIRECT_ARENAS,
-            PooledByteBufAllocator.defaultPageSize(),
-            Integer.numberOfTrailingZeros(CHUNK_BYTES / PooledByteBufAllocator.defaultPageSize()),
-            PooledByteBufAllocator.defaultSmallCacheSize(),
-            PooledByteBufAllocator.defaultNormalCacheSize(),
-            false);
+    private final PooledByteBufAllocator allocator;
+
+    /** For one loop. */
+    public SocketMemory() {
+        this(1);
+    }
+
+    /** The caches of all loops together are as large as that of a single one. */
+    public SocketMemory(int loops) {
+        this.allocator = new PooledByteBufAllocator(
+                true,
+                HEAP_ARENAS,
+                DIRECT_ARENAS,
+                PooledByteBufAllocator.defaultPageSize(),
+                Integer.numberOfTrailingZeros(CHUNK_BYTES / PooledByteBufAllocator.defaultPageSize()),
+                Integer.highestOneBit(PooledByteBufAllocator.defaultSmallCacheSize() / loops),
+                Integer.highestOneBit(PooledByteBufAllocator.defaultNormalCacheSize() / loops),
+                false);
+    }
 
     /** Bytes that were taken from the operating system and not given back, in use or not. */
     public long heldBytes() {

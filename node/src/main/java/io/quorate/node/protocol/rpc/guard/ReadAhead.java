@@ -23,6 +23,7 @@ final class ReadAhead implements ClientStream.Arrivals {
     private final ClientStream.Arrivals next;
     private final AtomicLong portBytes;
     private final IntConsumer request;
+    private final IntConsumer onBacklog;
 
     /** gRPC parses a single request only at the end of its stream. */
     private boolean awaitsEnd;
@@ -31,6 +32,7 @@ final class ReadAhead implements ClientStream.Arrivals {
     private final ArrayDeque<Long> ahead = new ArrayDeque<>(1);
 
     private long aheadBytes;
+    private int frameBytes;
     private boolean stopped;
 
     // Counts of requests since the start of the call.
@@ -46,17 +48,25 @@ final class ReadAhead implements ClientStream.Arrivals {
     /**
      * @param next hears of all frames too
      * @param request asks gRPC for further requests
+     * @param onBacklog gets the size of each frame that leaves a whole request unparsed
      */
-    ReadAhead(ClientStream.Arrivals next, AtomicLong portBytes, boolean singleRequest, IntConsumer request) {
+    ReadAhead(
+            ClientStream.Arrivals next,
+            AtomicLong portBytes,
+            boolean singleRequest,
+            IntConsumer request,
+            IntConsumer onBacklog) {
         this.next = next;
         this.portBytes = portBytes;
         this.awaitsEnd = singleRequest;
         this.request = request;
+        this.onBacklog = onBacklog;
     }
 
     @Override
     public boolean beforeFrame(ByteBuf frame, boolean last) {
         awaitsEnd &= !last;
+        frameBytes = frame.readableBytes();
         int at = frame.readerIndex();
         while (at < frame.writerIndex() && !stopped) {
             if (prefixBytes == UnfinishedRequests.PREFIX_BYTES) {
@@ -81,6 +91,9 @@ final class ReadAhead implements ClientStream.Arrivals {
     public void afterFrame() {
         pull();
         next.afterFrame();
+        if (parsed < whole) {
+            onBacklog.accept(frameBytes);
+        }
     }
 
     /** The service has asked for further requests. */

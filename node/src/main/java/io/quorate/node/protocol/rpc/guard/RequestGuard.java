@@ -132,7 +132,10 @@ public final class RequestGuard {
                 return next.startCall(call, headers);
             }
             boolean single = call.getMethodDescriptor().getType().clientSendsOneMessage();
-            ReadAhead requests = new ReadAhead(upload, bytesAhead, single, call::request);
+            // A backlog counts in the queue, so that it stays in the kernel while the deciding loop is busy. Otherwise
+            // that loop's pause would push well-behaved clients over the limit of unfinished requests.
+            ReadAhead requests = new ReadAhead(
+                    upload, bytesAhead, single, call::request, bytes -> io.get().toDeciding(bytes, () -> {}));
             stream.ifPresent(open -> open.watch(requests));
             return new HandedCall<>(
                             io.get(),

@@ -109,7 +109,7 @@ class ReadAheadTest {
 
         Call(boolean single) {
             var upload = (UnfinishedRequests.Upload) new UnfinishedRequests(1 << 20).newServerStreamTracer("", null);
-            ahead = new ReadAhead(upload, portBytes, single, more -> requested += more);
+            ahead = new ReadAhead(upload, portBytes, single, more -> requested += more, bytes -> {});
         }
 
         void receive(ByteBuf frame, boolean last) {
