@@ -33,6 +33,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +52,7 @@ public final class GrpcTransport implements Transport {
     /** Limit for the entries that are queued for all slow peers together. */
     static final int MAX_QUEUED_BYTES = 96 << 20;
 
-    /** The lower and upper bound of one peer's share of that limit. */
+    /** A peer with a smaller share of that limit may borrow up to this; see {@link QueueRoom}. */
     private static final int MIN_PEER_QUEUE_BYTES = 12 << 20;
 
     private static final int MAX_PEER_QUEUE_BYTES = 64 << 20;
@@ -69,6 +70,7 @@ public final class GrpcTransport implements Transport {
     private final ForwardChannels forwardChannels;
     private final PeerReader reader;
     private final List<PeerLink> unflushed = new ArrayList<>();
+    private final AtomicLong lentBytes = new AtomicLong();
 
     /** Null until {@link #start}. */
     private @Nullable Receiver receiver;
@@ -143,7 +145,7 @@ public final class GrpcTransport implements Transport {
         addresses.put(peer, address);
         Function<PeerLane, Dialer.Line> dial =
                 lane -> dialer.forPeer(peer, lane, addresses.getOrDefault(peer, address));
-        PeerLink link = new PeerLink(peer, loop, prng.split(), dial, handshake, new Links(), this::maxQueuedBytes);
+        PeerLink link = new PeerLink(peer, loop, prng.split(), dial, handshake, new Links(), this::roomForEntries);
         links.put(peer, link);
         return link;
     }
@@ -153,8 +155,9 @@ public final class GrpcTransport implements Transport {
         return requireNonNull(receiver);
     }
 
-    private int maxQueuedBytes() {
-        return Math.max(MIN_PEER_QUEUE_BYTES, Math.min(MAX_QUEUED_BYTES / links.size(), MAX_PEER_QUEUE_BYTES));
+    private QueueRoom roomForEntries() {
+        int share = Math.min(MAX_QUEUED_BYTES / links.size(), MAX_PEER_QUEUE_BYTES);
+        return new QueueRoom(share, Math.max(share, MIN_PEER_QUEUE_BYTES), lentBytes);
     }
 
     /** The service that receives messages on the peer port. Any thread. */

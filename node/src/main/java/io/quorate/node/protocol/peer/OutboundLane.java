@@ -19,7 +19,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -69,7 +68,7 @@ final class OutboundLane {
     private final Function<Hello, Optional<String>> checkHello;
     private final PeerHandshake handshake;
     private final Runnable onChange;
-    private final IntSupplier maxQueuedBytes;
+    private final Supplier<QueueRoom> newRoom;
 
     private State state = State.CLOSED;
 
@@ -85,7 +84,7 @@ final class OutboundLane {
      * @param dial opens a channel to the peer
      * @param checkHello returns the reason to reject the answering node; empty if it is accepted
      * @param onChange runs when the lane goes up or down
-     * @param maxQueuedBytes limits the queue of a slow connection; read for each new connection
+     * @param newRoom limits the queue of a slow connection; read for each new connection
      */
     OutboundLane(
             NodeId peer,
@@ -96,7 +95,7 @@ final class OutboundLane {
             Function<Hello, Optional<String>> checkHello,
             PeerHandshake handshake,
             Runnable onChange,
-            IntSupplier maxQueuedBytes) {
+            Supplier<QueueRoom> newRoom) {
         this.peer = peer;
         this.method = method;
         this.loop = loop;
@@ -105,7 +104,7 @@ final class OutboundLane {
         this.checkHello = checkHello;
         this.handshake = handshake;
         this.onChange = onChange;
-        this.maxQueuedBytes = maxQueuedBytes;
+        this.newRoom = newRoom;
     }
 
     void open() {
@@ -142,7 +141,7 @@ final class OutboundLane {
      */
     boolean write(long bytes, Consumer<Frames> writer) {
         Attempt current = attempt;
-        if (state != State.UP || current == null || current.unwrittenBytes.get() >= current.limitBytes) {
+        if (state != State.UP || current == null || current.unwrittenBytes.get() >= current.room.maxBytes) {
             return false;
         }
         current.unwrittenBytes.addAndGet(bytes);
@@ -175,6 +174,7 @@ final class OutboundLane {
             Attempt left = attempt;
             attempt = null;
             left.channel.shutdownNow();
+            left.socket.execute(left.room::close);
         }
         if (wasUp) {
             onChange.run();
@@ -195,7 +195,7 @@ final class OutboundLane {
     private final class Attempt extends ClientCall.Listener<PeerFrame> implements Frames {
         private final ManagedChannel channel;
         private final Executor socket;
-        private final int limitBytes = maxQueuedBytes.getAsInt();
+        private final QueueRoom room = newRoom.get();
         private final ClientCall<PeerFrame, PeerFrame> call;
         private final AtomicLong unwrittenBytes = new AtomicLong();
 
@@ -205,16 +205,28 @@ final class OutboundLane {
         private Attempt(Dialer.Line line) {
             this.channel = line.channel();
             this.socket = line.socket();
-            this.call = channel.newCall(method, CallOptions.DEFAULT.withOnReadyThreshold(limitBytes));
+            this.call = channel.newCall(method, CallOptions.DEFAULT.withOnReadyThreshold(room.ownBytes));
         }
 
         @Override
         public boolean hasRoom() {
-            return !outOfMemory && call.isReady();
+            return !outOfMemory && (call.isReady() || room.mayBorrow());
+        }
+
+        @Override
+        public void onReady() {
+            socket.execute(() -> {
+                if (call.isReady()) {
+                    room.repay();
+                }
+            });
         }
 
         @Override
         public void send(PeerFrame frame) {
+            if (!call.isReady()) {
+                room.borrow(frame.getSerializedSize());
+            }
             try {
                 call.sendMessage(frame);
             } catch (OutOfMemoryError noMemory) {

@@ -24,7 +24,6 @@ import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -93,7 +92,7 @@ final class PeerLink {
         void onTurnedAway(PeerLink link);
     }
 
-    /** @param maxQueuedBytes limits the entries that are queued for this peer; read for each new connection */
+    /** @param room limits the entries that are queued for this peer; read for each new connection */
     PeerLink(
             NodeId peer,
             EventLoop loop,
@@ -101,22 +100,22 @@ final class PeerLink {
             Function<PeerLane, Dialer.Line> dial,
             PeerHandshake handshake,
             Listener listener,
-            IntSupplier maxQueuedBytes) {
+            Supplier<QueueRoom> room) {
         this.peer = peer;
         this.handshake = handshake;
         this.loop = loop;
         this.listener = listener;
-        this.control = lane(CONTROL, prng.split(), () -> dial.apply(PeerLane.CONTROL), () -> MAX_CONTROL_BYTES);
-        this.replicate = lane(REPLICATE, prng.split(), () -> dial.apply(PeerLane.REPLICATE), maxQueuedBytes);
+        this.control =
+                lane(CONTROL, prng.split(), () -> dial.apply(PeerLane.CONTROL), () -> QueueRoom.of(MAX_CONTROL_BYTES));
+        this.replicate = lane(REPLICATE, prng.split(), () -> dial.apply(PeerLane.REPLICATE), room);
     }
 
     private OutboundLane lane(
             MethodDescriptor<PeerFrame, PeerFrame> method,
             Prng prng,
             Supplier<Dialer.Line> dial,
-            IntSupplier maxQueuedBytes) {
-        return new OutboundLane(
-                peer, method, loop, prng, dial, this::objectionTo, handshake, this::update, maxQueuedBytes);
+            Supplier<QueueRoom> room) {
+        return new OutboundLane(peer, method, loop, prng, dial, this::objectionTo, handshake, this::update, room);
     }
 
     NodeId peer() {

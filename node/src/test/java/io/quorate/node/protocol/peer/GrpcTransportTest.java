@@ -46,6 +46,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -412,6 +413,37 @@ class GrpcTransportTest {
         long most = GrpcTransport.MAX_QUEUED_BYTES / 4 * 5 + SocketMemory.CHUNK_BYTES;
         assertTrue(held.get() <= most, held.get() + " bytes");
         assertTrue(sender.ask(sender.transport::droppedMessages) > 0);
+    }
+
+    @Test
+    @DisplayName("lends a peer of a large cluster room for a burst, again and again, and all peers only the reserve")
+    void largeCluster() throws IOException {
+        List<NodeId> peers = IntStream.rangeClosed(2, 7).mapToObj(NodeId::new).toList();
+        List<Integer> ports = FreePorts.take(peers.size() + 1);
+        peers.forEach(peer -> addresses.put(peer, "127.0.0.1:" + ports.get(peer.value() - 1)));
+        Node sender = new Node(N1);
+        // Nobody listens at this address. With 96 peers, each has a share of 1 MiB.
+        sender.loop.execute(() -> IntStream.rangeClosed(8, 97)
+                .forEach(absent -> sender.transport.reach(new NodeId(absent), "127.0.0.1:" + ports.get(0))));
+        sender.ask(() -> true);
+        List<Node> receivers = new ArrayList<>();
+        for (NodeId peer : peers) {
+            receivers.add(new Node(peer));
+        }
+        Await.until("connections", () -> sender.events.size() == peers.size());
+        PeerMessage append =
+                new PeerMessage.ForGroup(GROUP, new AppendRequest(2, EntryId.NONE, List.of(entry(1, 1 << 20)), 0));
+        List<PeerMessage> burst = Collections.nCopies(9, append);
+
+        for (int round = 1; round <= 3; round++) {
+            int sent = round * burst.size();
+            sender.send(N2, burst);
+            Await.until("the whole burst", () -> receivers.get(0).messages.size() == sent);
+        }
+        assertEquals(0, sender.ask(sender.transport::droppedMessages));
+
+        sender.loop.execute(() -> peers.forEach(peer -> burst.forEach(each -> sender.transport.send(peer, each))));
+        Await.until("drops beyond the reserve", () -> sender.ask(sender.transport::droppedMessages) > 0);
     }
 
     @Test
