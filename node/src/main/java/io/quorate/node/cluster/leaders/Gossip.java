@@ -22,7 +22,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Tells the peers which groups this node leads. New leaderships go out at once, at most once per turn. The regular
+ * Tells the peers which groups this node leads. New leaderships go out at once, at most once per turn. In a large
+ * cluster a pause follows, so that many elections share a message to each peer. The regular
  * status has the resignations and a digest of the list. A peer gets the whole list on connection, and when it asks for
  * it because its copy has another digest.
  *
@@ -31,6 +32,11 @@ import java.util.function.Supplier;
  */
 public final class Gossip {
     public static final long STATUS_EVERY_MILLIS = 1_000;
+
+    /** A node with fewer peers never pauses between its news. */
+    private static final int MANY_PEERS = 10;
+    /** Limits the news to 2,000 messages a second. Replicas of the group know their leader without them. */
+    private static final long PAUSE_NANOS_PER_PEER = 500_000;
 
     /** A list up to this length is part of every regular status. */
     private static final int SHORT_LIST = 100;
@@ -93,6 +99,7 @@ public final class Gossip {
     /** The groups that have left the list since the last regular status. */
     private final SortedSet<Long> resigned = new TreeSet<>();
 
+    private boolean pauses;
     private long changes;
     /** The regular statuses since the list changed or a peer connected. */
     private long repeats;
@@ -149,7 +156,7 @@ public final class Gossip {
     private void announce(Leadership leadership) {
         if (leads.put(leadership)) {
             noteChange();
-            if (news.isEmpty()) {
+            if (news.isEmpty() && !pauses) {
                 loop.execute(this::tellNews);
             }
             news.add(leadership.groupId());
@@ -213,9 +220,20 @@ public final class Gossip {
     }
 
     private void tellNews() {
-        if (!news.isEmpty()) {
-            tellPeers(status(takeNews(), false, ListSync.NONE));
+        if (news.isEmpty() || pauses) {
+            return;
         }
+        tellPeers(status(takeNews(), false, ListSync.NONE));
+        int count = peers.get().size();
+        if (count >= MANY_PEERS) {
+            pauses = true;
+            loop.schedule(count * PAUSE_NANOS_PER_PEER, this::endPause);
+        }
+    }
+
+    private void endPause() {
+        pauses = false;
+        tellNews();
     }
 
     private List<Leadership> takeNews() {

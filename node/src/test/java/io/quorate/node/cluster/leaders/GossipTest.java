@@ -9,9 +9,10 @@ import io.quorate.node.seam.ClockReading;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.PeerMessage.Leadership;
 import io.quorate.node.seam.Transport;
-import io.quorate.node.testing.QueuedLoop;
+import io.quorate.node.testing.TimedLoop;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -29,12 +30,13 @@ class GossipTest {
     private final List<PeerMessage.Status> sent = new ArrayList<>();
     private final Leaders heard = new Leaders();
     private final List<Long> ended = new ArrayList<>();
-    private final QueuedLoop loop = new QueuedLoop();
+    private final TimedLoop loop = new TimedLoop();
+    private final List<NodeId> peers = new ArrayList<>(List.of(PEER));
     private int level = 1;
     private final Gossip gossip = new Gossip(
             loop,
             new Recording(),
-            () -> List.of(PEER),
+            () -> peers,
             () -> new Gossip.Self("a:1", "a:2", "", "", 1, OptionalInt.of(0), PeerMessage.Lineage.NONE),
             () -> false,
             () -> false,
@@ -79,7 +81,7 @@ class GossipTest {
     private void agree() {
         level = 2;
         lead(500);
-        loop.runNext();
+        loop.runAll();
         gossip.repeat();
         assertTrue(deliver());
     }
@@ -189,6 +191,29 @@ class GossipTest {
                 }
             }
         }
+    }
+
+    @Test
+    @DisplayName("tells 99 peers of a new leadership at once, and of those in the next 50 ms together")
+    void manyPeers() {
+        while (peers.size() < 99) {
+            peers.add(new NodeId(peers.size() + 2));
+        }
+
+        for (long group = 1; group <= 40; group++) {
+            gossip.leads(group, 1);
+            loop.runAll();
+            assertEquals(99, sent.size());
+            loop.pass(Duration.ofMillis(1));
+        }
+        loop.pass(Duration.ofMillis(10));
+        assertEquals(2 * 99, sent.size());
+        assertEquals(39, sent.get(99).leads().size());
+
+        loop.pass(Duration.ofMillis(50));
+        gossip.leads(41, 1);
+        loop.runAll();
+        assertEquals(3 * 99, sent.size());
     }
 
     private final class Recording implements Transport {
