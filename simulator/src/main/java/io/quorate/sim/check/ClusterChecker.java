@@ -46,6 +46,7 @@ public final class ClusterChecker {
     private final Set<Long> coordinators = new TreeSet<>();
     private final Set<Long> auditLog = new TreeSet<>();
     private boolean hasAuditLog;
+    private int stride = 1;
     private final Map<Long, GroupModel> models = new TreeMap<>();
     private TrimListener trims = (group, from, to) -> {};
 
@@ -86,10 +87,25 @@ public final class ClusterChecker {
         return history;
     }
 
+    /** Checks only the registry and every n-th group, to save memory. Clients must write to no other group. */
+    public void sampleEvery(int groups) {
+        stride = groups;
+    }
+
+    public boolean isSampled(long groupId) {
+        return groupId % stride == 0;
+    }
+
+    private boolean isChecked(long groupId) {
+        return isSampled(groupId) && !gone.contains(groupId);
+    }
+
     /** Registers a group and its first replicas. */
     public void onGroup(long groupId, List<NodeId> replicas) {
-        voters.put(groupId, List.copyOf(replicas));
-        oracle(groupId);
+        if (isSampled(groupId)) {
+            voters.put(groupId, List.copyOf(replicas));
+            oracle(groupId);
+        }
     }
 
     /** Registers a Raft group that stores consumer groups. */
@@ -184,9 +200,12 @@ public final class ClusterChecker {
 
     /** A replica starts from the state on its disk. */
     public void onOpened(NodeId node, long groupId, Membership membership) {
+        if (!isSampled(groupId)) {
+            return;
+        }
         disks.onOpened(node, groupId);
         wire.onOpened(node, groupId);
-        if (!gone.contains(groupId)) {
+        if (isChecked(groupId)) {
             models.computeIfAbsent(groupId, id -> new GroupModel(id, membership))
                     .opened(node, membership, disks.of(node, groupId));
         }
@@ -219,7 +238,7 @@ public final class ClusterChecker {
 
     public void onSend(NodeId from, NodeId to, long groupId, Message sent) {
         disks.requireMemory(from, groupId);
-        if (!gone.contains(groupId)) {
+        if (isChecked(groupId)) {
             Message message = sent instanceof AppendRequest append
                     ? oracle(groupId).losses().asWritten(append)
                     : sent;
@@ -230,7 +249,7 @@ public final class ClusterChecker {
     }
 
     public void onRaftEvent(NodeId node, long groupId, RaftEvent event) {
-        if (!gone.contains(groupId)) {
+        if (isChecked(groupId)) {
             wire.onRaftEvent(node, groupId, event);
             if (event instanceof RaftEvent.SnapshotInstalled installed) {
                 oracle(groupId).onInstalled(node, installed.last());
@@ -240,7 +259,7 @@ public final class ClusterChecker {
 
     public void onApplied(NodeId node, long groupId, LogEntry found) {
         LogEntry entry = groups.containsKey(groupId) ? oracle(groupId).losses().asWritten(found) : found;
-        if (gone.contains(groupId)) {
+        if (!isChecked(groupId)) {
             // A deleted group may keep running on outdated nodes, but must take only batches that were sent to it.
             if (entry.type() == EntryType.RECORDS) {
                 history.requireMeantFor(groupId, entry);
@@ -264,13 +283,13 @@ public final class ClusterChecker {
 
     /** A replica's state machine starts from a snapshot, or empty. */
     public void onRestored(NodeId node, long groupId, EntryId last) {
-        if (!gone.contains(groupId)) {
+        if (isChecked(groupId)) {
             oracle(groupId).onRestored(node, last);
         }
     }
 
     public void onSnapshot(NodeId node, long groupId, EntryId last, Payload state) {
-        if (!gone.contains(groupId)) {
+        if (isChecked(groupId)) {
             oracle(groupId).onSnapshot(node, last, state);
             wire.onSnapshot(groupId, last);
         }

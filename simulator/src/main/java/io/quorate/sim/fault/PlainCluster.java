@@ -30,7 +30,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /** Simulated nodes with their checkers, without clients or random faults. The caller acts between the steps. */
-final class PlainCluster {
+public final class PlainCluster {
     private static final int STEP_MILLIS = 50;
     private static final int CREATED_WITHIN_MILLIS = 30_000;
 
@@ -44,16 +44,14 @@ final class PlainCluster {
     private final SimulationOptions options;
 
     PlainCluster(SimulationOptions options, Prng prng) {
+        this(options, options.nodes(), prng);
+    }
+
+    /** @param machines the founders, and those that may be put in service later */
+    public PlainCluster(SimulationOptions options, int machines, Prng prng) {
         this.options = options;
         network = new SimulatedNetwork(
-                time,
-                prng.split(),
-                trace,
-                new Tap(),
-                sightings,
-                options.network(),
-                options.nodes(),
-                options.calmNanos());
+                time, prng.split(), trace, new Tap(), sightings, options.network(), machines, options.calmNanos());
         SimulatedNode.World world = new SimulatedNode.World(
                 time,
                 trace,
@@ -66,15 +64,17 @@ final class PlainCluster {
                 new IgnoredMoments());
         List<NodeId> founders =
                 IntStream.rangeClosed(1, options.nodes()).mapToObj(NodeId::new).toList();
-        founders.forEach(id -> nodes.add(new SimulatedNode(id, founders, options, world, prng.split())));
+        for (int id = 1; id <= machines; id++) {
+            nodes.add(new SimulatedNode(new NodeId(id), founders, options, world, prng.split()));
+        }
         checker.onGroup(0, founders);
     }
 
-    List<SimulatedNode> nodes() {
+    public List<SimulatedNode> nodes() {
         return nodes;
     }
 
-    SimulatedNetwork network() {
+    public SimulatedNetwork network() {
         return network;
     }
 
@@ -82,7 +82,7 @@ final class PlainCluster {
         return time.nowMillis();
     }
 
-    Clients clients() {
+    public Clients clients() {
         return new Clients(time, nodes, checker, verdict, sightings, options.workload(), options.retentionMillis());
     }
 
@@ -146,12 +146,15 @@ final class PlainCluster {
     }
 
     /** Runs for {@value #STEP_MILLIS} ms, and throws the first violation. */
-    void step() {
-        long until = time.nowNanos() + 1_000_000L * STEP_MILLIS;
-        while (time.hasEventUntil(until)) {
+    public void step() {
+        runUntil(time.nowNanos() + 1_000_000L * STEP_MILLIS);
+    }
+
+    public void runUntil(long timeNanos) {
+        while (time.hasEventUntil(timeNanos)) {
             time.runNext();
         }
-        time.advanceTo(until);
+        time.advanceTo(timeNanos);
         verdict.violation().ifPresent(violation -> {
             throw violation;
         });

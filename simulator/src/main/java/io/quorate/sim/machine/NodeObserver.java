@@ -70,7 +70,9 @@ final class NodeObserver implements ReplicaObserver {
         if (MemberId.tenure(member) > 0) {
             world.sightings().met(RareState.MEMBER_OF_LATER_TENURE);
         }
-        world.watch().beforeOpened(member, groupId, disk.forced(groupId));
+        if (world.checker().isSampled(groupId)) {
+            world.watch().beforeOpened(member, groupId, disk.forced(groupId));
+        }
         world.verdict().judge(() -> world.checker().onOpened(member, groupId, membership));
     }
 
@@ -231,7 +233,8 @@ final class NodeObserver implements ReplicaObserver {
             world.sightings().met(RareState.STARTED_FROM_SNAPSHOT);
             metIfCoordinator(groupId, RareState.COORDINATOR_STARTED_FROM_SNAPSHOT);
         }
-        if (disk.forced(groupId).filter(image -> image.firstIndex() > 1).isPresent()) {
+        if (world.checker().isSampled(groupId)
+                && disk.forced(groupId).filter(image -> image.firstIndex() > 1).isPresent()) {
             world.sightings().met(RareState.SEGMENTS_DELETED);
         }
         world.verdict().judge(() -> world.checker().onRestored(member(groupId), groupId, last));

@@ -61,6 +61,7 @@ public final class SimulatedNetwork {
     /** By lower and higher node id: the number of connects and disconnects. An odd number means connected. */
     private final int[][] connection;
 
+    private final Traffic[] sentBy;
     private final long calmNanos;
 
     private boolean faulty = true;
@@ -92,6 +93,8 @@ public final class SimulatedNetwork {
         this.nextFlip = new long[nodes + 1][nodes + 1];
         this.lastArrivalNanos = new long[nodes + 1][nodes + 1];
         this.connection = new int[nodes + 1][nodes + 1];
+        this.sentBy = new Traffic[nodes + 1];
+        Arrays.fill(sentBy, Traffic.NONE);
     }
 
     /** Creates the transport for one process of a node. */
@@ -197,6 +200,11 @@ public final class SimulatedNetwork {
         return sent;
     }
 
+    /** Counts only the messages that had a connection. */
+    public Traffic sentBy(NodeId node) {
+        return sentBy[node.value()];
+    }
+
     private void started(int node) {
         for (int peer = 1; peer < endpoints.length; peer++) {
             if (peer != node) {
@@ -263,6 +271,7 @@ public final class SimulatedNetwork {
         }
         byte[] bytes = PeerWire.encode(message);
         trace.fold(bytes);
+        sentBy[from] = sentBy[from].plus(Traffic.of(message, bytes.length));
         if (bytes.length - FrameHeader.BYTES > largestBytes[from][to]) {
             return;
         }

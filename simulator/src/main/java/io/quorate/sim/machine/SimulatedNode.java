@@ -140,6 +140,11 @@ public final class SimulatedNode {
     }
 
     static NodeSettings settings(NodeId id, List<NodeId> nodes, SimulationOptions options, boolean joins) {
+        return settings(id, nodes, options, joins, SCRUB);
+    }
+
+    private static NodeSettings settings(
+            NodeId id, List<NodeId> nodes, SimulationOptions options, boolean joins, ScrubSettings scrub) {
         SortedMap<NodeId, String> addresses = new TreeMap<>();
         nodes.forEach(node -> addresses.put(node, peerAddress(node)));
         return new NodeSettings(
@@ -156,7 +161,7 @@ public final class SimulatedNode {
                         options.maxInflightBytes(),
                         2L * options.raft().tailBytes(),
                         NodeSettings.DEFAULT_MAX_EVENT_BYTES,
-                        SCRUB,
+                        scrub,
                         joins)
                 .withReplaceVoterAfter(REPLACE_VOTER_AFTER_MILLIS);
     }
@@ -164,6 +169,18 @@ public final class SimulatedNode {
     /** Sets the limits of consumer groups, from the next start on. */
     public void configure(GroupSettings groups) {
         settings = settings.with(groups);
+    }
+
+    /** Gives the node a zone, and the default pace of scrubbing. It must be in service. */
+    public void placeIn(String zone, int replaceVoterAfterMillis) {
+        settings = settings(
+                        id,
+                        List.copyOf(settings.peerAddresses().keySet()),
+                        options,
+                        settings.joins(),
+                        ScrubSettings.DEFAULT)
+                .withZone(zone)
+                .withReplaceVoterAfter(replaceVoterAfterMillis);
     }
 
     public static String peerAddress(NodeId node) {

@@ -310,6 +310,12 @@ public record SimulationOptions(
 
     /** A copy with three nodes, no random faults, no retention, and the default election timeout of 400 to 800 ms. */
     public SimulationOptions threeCalmNodes() {
+        // Starts small, or the checkers would keep megabytes of zeros for each of hundreds of logs.
+        return threeCalmNodes(workload.keepingAnyBytes(), LogStoreConfig.DEFAULT.asOneOf(1));
+    }
+
+    /** Like {@link #threeCalmNodes()}, with these clients and logs. */
+    public SimulationOptions threeCalmNodes(WorkloadOptions clients, LogStoreConfig logs) {
         SimulationOptions calm = calm();
         return new SimulationOptions(
                 3,
@@ -319,8 +325,7 @@ public record SimulationOptions(
                 faultyMillis,
                 20,
                 new RaftConfig(20, 3, PLENTY_BYTES, PLENTY_BYTES, 256, PLENTY_BYTES, PLENTY_BYTES).quiescingAfter(50),
-                // Starts small, or the checkers would keep megabytes of zeros for each of hundreds of logs.
-                LogStoreConfig.DEFAULT.asOneOf(1),
+                logs,
                 new DiskLimits(400, 32 << 20, 16 << 20, 1_000),
                 HOUR_MILLIS,
                 maxInflightBytes,
@@ -329,7 +334,7 @@ public record SimulationOptions(
                 calm.network,
                 calm.disk,
                 NO_FAULTS,
-                workload.keepingAnyBytes(),
+                clients,
                 false,
                 0,
                 SMALL_CLOCK_ERROR_MILLIS);

@@ -115,10 +115,7 @@ public final class Workload {
                     .onGroup(
                             view.groupId(),
                             view.replicas().stream().map(NodeId::new).toList());
-            SimulatedPartition partition =
-                    new SimulatedPartition(new TopicPartition(topic.name(), view.partition(), view.groupId()));
-            partitions.add(partition);
-            startClients(partition);
+            use(new TopicPartition(topic.name(), view.partition(), view.groupId()));
         }
         if (isResized(topic.name())) {
             new Resizer(
@@ -130,6 +127,13 @@ public final class Workload {
                             () -> finished)
                     .start();
         }
+    }
+
+    /** Starts the clients of a partition that the checker knows. */
+    public void use(TopicPartition name) {
+        SimulatedPartition partition = new SimulatedPartition(name);
+        partitions.add(partition);
+        startClients(partition);
     }
 
     /** An operator who removes nodes counts on the number of replicas that the run began with. */
