@@ -1,6 +1,6 @@
 // Prints how long each screen takes until it is usable, in a cluster with many partitions.
 //
-//   node tools/measure.js [PARTITIONS]     12,000 by default, which is the most that a cluster has
+//   node tools/measure.js [PARTITIONS]     12,000 by default, which is the most that three nodes have
 //
 // "first" is a visit with an empty cache, and "next" comes from another screen. Each ends with the first frame after all parts
 // of the screen have their data. The browser's own clock takes the times.

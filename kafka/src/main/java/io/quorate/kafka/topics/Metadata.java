@@ -43,7 +43,7 @@ final class Metadata {
     private static final int FIRST_WITH_TOPIC_IDS = 12;
 
     /** A cluster cannot have more. */
-    private static final int MAX_TOPICS = MetadataLimits.MAX_PARTITIONS;
+    private static final int MAX_TOPICS = MetadataLimits.MAX_TOPICS;
 
     /** A topic as the request names it: by its id, or by its name and a zero id. */
     private record Asked(String name, Uuid id) {

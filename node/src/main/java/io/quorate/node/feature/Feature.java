@@ -92,6 +92,9 @@ public enum Feature {
     /** The number of a topic's replicas can change. */
     REPLICA_COUNT(2),
 
+    /** The limit on partitions grows with the number of nodes. */
+    PARTITIONS_BY_NODES(2),
+
     /** A node sends the changes and the digest of its list of leaderships, and the whole list only on request. */
     LEADERSHIP_DIGESTS(2),
 

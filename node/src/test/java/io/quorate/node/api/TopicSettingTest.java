@@ -145,7 +145,7 @@ class TopicSettingTest {
                         })
                 .sum();
 
-        assertTrue(bytes * MetadataLimits.MAX_PARTITIONS <= (64 << 20) / 2, bytes + " bytes a topic");
+        assertTrue(bytes * MetadataLimits.MAX_TOPICS <= (64 << 20) / 2, bytes + " bytes a topic");
         assertTrue(refusal(TopicSettings.Change.NONE.with(
                         Map.of("leader.replication.throttled.replicas", "0:1,".repeat(40) + "0:1")))
                 .contains("more than 128 characters"));

@@ -15,7 +15,9 @@ public record Traffic(long messages, long bytes, long groups) {
     static Traffic of(PeerMessage message, int bytes) {
         int groups = message instanceof PeerMessage.Status status
                 ? status.leads().size() + status.sync().resigned().size()
-                : message instanceof PeerMessage.ForGroup sent && sent.groupId() != GroupName.METADATA.groupId() ? 1 : 0;
+                : message instanceof PeerMessage.ForGroup sent && sent.groupId() != GroupName.METADATA.groupId()
+                        ? 1
+                        : 0;
         return new Traffic(1, bytes, groups);
     }
 

@@ -6,11 +6,14 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.text.ShellWords;
 import io.quorate.raft.log.NodeId;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 
 /**
  * The rule that the cluster keeps a node, and one for each replica of a partition. The leader checks it before it
  * proposes a change. The registry checks it again, because another change may have come first.
+ *
+ * <p>The registry also refuses a change that would give a node more replicas than it can hold.
  */
 final class EnoughNodes {
     private EnoughNodes() {}
@@ -57,6 +60,36 @@ final class EnoughNodes {
                         + fewer,
                 rest,
                 tooWide.map(TopicState::replicationFactor).orElse(1)));
+    }
+
+    /** For new partitions. The nodes of a small zone get more than their share. */
+    static Optional<Refusal> toHold(List<List<NodeId>> placements, NodeLoads loads) {
+        NodeLoads added = NodeLoads.of(placements);
+        return placements.stream()
+                .flatMap(List::stream)
+                .filter(node -> loads.replicas(node) + added.replicas(node) > MetadataLimits.MAX_REPLICAS_PER_NODE)
+                .findFirst()
+                .map(node -> Refusal.of(
+                                Reason.NOT_ENOUGH_NODES,
+                                "node " + node.value() + " would hold " + (loads.replicas(node) + added.replicas(node))
+                                        + " replicas, and the limit is " + MetadataLimits.MAX_REPLICAS_PER_NODE
+                                        + "; add nodes to its zone, and run `quorate rebalance`")
+                        .with("node", node.value()));
+    }
+
+    /** For replicas that the leader will place later. */
+    static Optional<Refusal> toShare(Collection<TopicState> topics, long moreReplicas, int nodes) {
+        long replicas = moreReplicas
+                + topics.stream()
+                        .mapToLong(topic -> (long) topic.partitions().size() * topic.replicationFactor())
+                        .sum();
+        return replicas <= (long) nodes * MetadataLimits.MAX_REPLICAS_PER_NODE
+                ? Optional.empty()
+                : Optional.of(Refusal.of(
+                                Reason.NOT_ENOUGH_NODES,
+                                nodes + " nodes would hold " + replicas + " replicas, and the limit is "
+                                        + MetadataLimits.MAX_REPLICAS_PER_NODE + " per node; add a node first")
+                        .with("nodes", nodes));
     }
 
     private static Refusal refusal(String message, int nodes, int replicationFactor) {

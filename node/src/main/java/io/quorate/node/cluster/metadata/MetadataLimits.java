@@ -7,8 +7,12 @@ import io.quorate.node.feature.Features;
 /** The size limits of the registry. The state machine checks them, so they must be the same on all nodes. */
 public final class MetadataLimits {
     public static final int MAX_PARTITIONS_PER_TOPIC = 1_000;
-    /** A node with the default heap can hold a replica of each. */
-    public static final int MAX_PARTITIONS = 12_000;
+    /** Bounds the registry's snapshot, since each topic has a name and settings. */
+    public static final int MAX_TOPICS = 12_000;
+    /** A node with the default heap can hold this many. A cluster of any size may have as many partitions. */
+    public static final int MAX_REPLICAS_PER_NODE = 12_000;
+    /** Bounds the memory for a request about a consumer group. */
+    public static final int MAX_PARTITIONS_PER_REQUEST = 12_000;
 
     public static final int MAX_NODES = 100;
     /** All founders vote at first. A cluster without {@link Feature#LEARNERS} has no more nodes than this. */
@@ -18,6 +22,10 @@ public final class MetadataLimits {
     public static final int MAX_REPLICAS = 9;
     /** The voters of the registry in a larger cluster, unless a topic has more replicas. */
     public static final int VOTERS = 5;
+
+    static final int PARTITIONS_PER_NODE = 500;
+    /** Of the largest cluster. */
+    public static final int MAX_PARTITIONS = PARTITIONS_PER_NODE * MAX_NODES;
 
     public static final int DEFAULT_REPLICATION_FACTOR = 3;
 
@@ -31,8 +39,11 @@ public final class MetadataLimits {
     private MetadataLimits() {}
 
     /** Returns the limit of the cluster. A node of an older release applies the lower one, and all must agree. */
-    static int maxPartitions(Features features) {
-        return features.isOn(Feature.MANY_PARTITIONS) ? MAX_PARTITIONS : MAX_PARTITIONS_AT_LEVEL_0;
+    static int maxPartitions(Features features, int nodes) {
+        if (features.isOn(Feature.PARTITIONS_BY_NODES)) {
+            return Math.max(MAX_REPLICAS_PER_NODE, PARTITIONS_PER_NODE * nodes);
+        }
+        return features.isOn(Feature.MANY_PARTITIONS) ? MAX_REPLICAS_PER_NODE : MAX_PARTITIONS_AT_LEVEL_0;
     }
 
     static int maxNodes(Features features) {

@@ -349,6 +349,7 @@ public final class MetadataStateMachine implements StateMachine {
         boolean leaves = known != null && known.state() == State.ACTIVE && change.state() == State.LEAVING;
         Optional<Refusal> tooFew = leaves && featureLevel.isOn(Feature.ENOUGH_NODES)
                 ? EnoughNodes.without(change.node(), nodes.count(State.ACTIVE) - 1, topics.values())
+                        .or(() -> tooFewToShare(0, 1))
                 : Optional.empty();
         Outcome outcome = tooFew.isPresent() ? new Outcome.Refused(tooFew.get()) : nodes.change(change);
         if (outcome instanceof Outcome.NodeChanged changed && changed.node().state() == State.REMOVED) {
@@ -362,6 +363,13 @@ public final class MetadataStateMachine implements StateMachine {
     private Optional<Refusal> tooFewNodes(int replicationFactor) {
         return featureLevel.isOn(Feature.ENOUGH_NODES) && nodes.count(State.LEAVING) > 0
                 ? EnoughNodes.forReplicas(replicationFactor, nodes.count(State.ACTIVE))
+                : Optional.empty();
+    }
+
+    private Optional<Refusal> tooFewToShare(long moreReplicas, int fewerNodes) {
+        // A node has at most one replica of a partition, so fewer partitions always fit.
+        return partitions > MetadataLimits.MAX_REPLICAS_PER_NODE
+                ? EnoughNodes.toShare(topics.values(), moreReplicas, nodes.count(State.ACTIVE) - fewerNodes)
                 : Optional.empty();
     }
 
@@ -449,8 +457,10 @@ public final class MetadataStateMachine implements StateMachine {
         if (topics.containsKey(create.topic())) {
             return new Outcome.Refused(topicExists(create.topic()));
         }
-        Optional<Refusal> refusal =
-                tooManyPartitions(0, create.placements().size()).or(() -> tooFewNodes(create.replicationFactor()));
+        Optional<Refusal> refusal = tooManyToCreate(
+                        create.topic(), create.placements().size())
+                .or(() -> tooFewNodes(create.replicationFactor()))
+                .or(() -> EnoughNodes.toHold(create.placements(), loads()));
         if (refusal.isPresent()) {
             return new Outcome.Refused(refusal.get());
         }
@@ -472,7 +482,14 @@ public final class MetadataStateMachine implements StateMachine {
                         alter.added().size());
         Optional<Refusal> refusal = checkGroupId(topic, alter.groupId())
                 .or(() -> tooManyPartitions(count, added.size()))
-                .or(() -> tooFewNodes(alter.replicationFactor()));
+                .or(() -> tooFewNodes(alter.replicationFactor()))
+                .or(() -> EnoughNodes.toHold(added, loads()))
+                .or(() -> alter.replicationFactor() > topic.replicationFactor()
+                        ? tooFewToShare(
+                                (long) (count + added.size()) * alter.replicationFactor()
+                                        - (long) count * topic.replicationFactor(),
+                                0)
+                        : Optional.empty());
         if (refusal.isPresent()) {
             return new Outcome.Refused(refusal.get());
         }
@@ -537,7 +554,16 @@ public final class MetadataStateMachine implements StateMachine {
      * that the topic exists.
      */
     Optional<Refusal> tooManyToCreate(String topic, int count) {
-        return topics.containsKey(topic) ? tooManyForTopic(count) : tooManyPartitions(0, count);
+        return topics.containsKey(topic)
+                ? tooManyForTopic(count)
+                : tooManyPartitions(0, count).or(this::tooManyTopics);
+    }
+
+    private Optional<Refusal> tooManyTopics() {
+        return topics.size() >= MetadataLimits.MAX_TOPICS
+                ? Optional.of(tooMany("the cluster has " + topics.size() + " topics and allows at most "
+                        + MetadataLimits.MAX_TOPICS + "; delete one first"))
+                : Optional.empty();
     }
 
     private static Optional<Refusal> tooManyForTopic(long count) {
@@ -553,11 +579,15 @@ public final class MetadataStateMachine implements StateMachine {
     }
 
     private Optional<Refusal> tooManyForCluster(int added) {
-        int most = MetadataLimits.maxPartitions(featureLevel);
-        if ((long) partitions + added > most) {
+        int active = nodes.count(State.ACTIVE);
+        int most = MetadataLimits.maxPartitions(featureLevel, active);
+        // A cluster that has shrunk may have more, and must still take other changes of its topics.
+        if (added > 0 && (long) partitions + added > most) {
+            boolean awaitsUpgrade = most < MetadataLimits.maxPartitions(feature -> true, active);
             return Optional.of(tooMany("the cluster has " + partitions + " partitions and allows at most " + most
-                    + (most < MetadataLimits.MAX_PARTITIONS ? " until all its nodes run this release" : "") + "; "
-                    + added + " more are too many"));
+                    + (awaitsUpgrade ? " until all its nodes run this release" : "") + "; "
+                    + added + " more are too many; delete topics, or have a node for each "
+                    + MetadataLimits.PARTITIONS_PER_NODE + " partitions"));
         }
         return Optional.empty();
     }

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 /** Asks the leaders of partitions for marks and offsets, with one question to each node. Event loop only. */
 final class OffsetFinder {
     /** Limits the memory of all searches under way. */
-    private static final int MAX_PLACES = 8 * MetadataLimits.MAX_PARTITIONS;
+    private static final int MAX_PLACES = 8 * MetadataLimits.MAX_PARTITIONS_PER_REQUEST;
 
     /** For this long a partition without an answer is asked for again. That covers an election. */
     private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);

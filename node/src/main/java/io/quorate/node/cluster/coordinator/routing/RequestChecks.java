@@ -124,7 +124,7 @@ final class RequestChecks {
     }
 
     static Optional<Refusal> commitSize(int offsets, long textBytes) {
-        return range("offsets", offsets, 1, MetadataLimits.MAX_PARTITIONS, "offsets")
+        return range("offsets", offsets, 1, MetadataLimits.MAX_PARTITIONS_PER_REQUEST, "offsets")
                 .or(() -> range("offsets.text", textBytes, 0, MAX_TEXT_BYTES_OF_COMMIT, "bytes in one commit"));
     }
 
@@ -152,7 +152,8 @@ final class RequestChecks {
 
     static Optional<Refusal> reset(GroupOffsets.Reset reset) {
         return group(reset.group())
-                .or(() -> range("targets", reset.targets().size(), 1, MetadataLimits.MAX_PARTITIONS, "targets"))
+                .or(() -> range(
+                        "targets", reset.targets().size(), 1, MetadataLimits.MAX_PARTITIONS_PER_REQUEST, "targets"))
                 .or(() -> each(reset.targets(), RequestChecks::target));
     }
 

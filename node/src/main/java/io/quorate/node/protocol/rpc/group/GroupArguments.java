@@ -86,9 +86,11 @@ final class GroupArguments {
 
     /** Limits a list with one element for each partition before it is copied. */
     private static <T> List<T> partitions(String field, List<T> elements) throws InvalidRequestException {
-        if (elements.size() > MetadataLimits.MAX_PARTITIONS) {
+        if (elements.size() > MetadataLimits.MAX_PARTITIONS_PER_REQUEST) {
             throw new InvalidRequestException(
-                    field, "name at most " + MetadataLimits.MAX_PARTITIONS + " partitions, not " + elements.size());
+                    field,
+                    "name at most " + MetadataLimits.MAX_PARTITIONS_PER_REQUEST + " partitions, not "
+                            + elements.size());
         }
         return elements;
     }
