@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.container;
 
+import static org.junit.jupiter.api.Assertions.fail;
+
 import com.github.dockerjava.api.DockerClient;
+import com.github.dockerjava.api.command.InspectContainerResponse.ContainerState;
 import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.ExposedPort;
 import com.github.dockerjava.api.model.PortBinding;
@@ -13,6 +16,7 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.testcontainers.DockerClientFactory;
@@ -45,6 +49,13 @@ final class ContainerCluster implements AutoCloseable {
             ports.add(freePort());
             nodes.add(container(image, node));
         }
+    }
+
+    /** Limits the memory of each container, without swap, and adds variables. Call it before the start. */
+    void limit(long memoryBytes, Map<String, String> environment) {
+        nodes.forEach(node -> node.withEnv(environment)
+                .withCreateContainerCmdModifier(command ->
+                        command.getHostConfig().withMemory(memoryBytes).withMemorySwap(memoryBytes)));
     }
 
     /** Returns when the image's HEALTHCHECK passes in every container. */
@@ -90,6 +101,29 @@ final class ContainerCluster implements AutoCloseable {
 
     void unpause(int node) {
         docker.unpauseContainerCmd(id(node)).exec();
+    }
+
+    String log(int node) {
+        return nodes.get(node - 1).getLogs();
+    }
+
+    /** Fails if a node has ended, with its log. */
+    void assertAllRun() {
+        for (int node = 1; node <= NODES; node++) {
+            ContainerState state = docker.inspectContainerCmd(id(node)).exec().getState();
+            if (!state.getRunning()) {
+                fail("node " + node + " has ended with code " + state.getExitCodeLong()
+                        + (state.getOOMKilled() ? ", at its container's limit" : "") + ":\n" + log(node));
+            }
+        }
+    }
+
+    /** The most memory that the node's process has ever had, in MiB. */
+    long mostResidentMib(int node) throws IOException, InterruptedException {
+        String line = nodes.get(node - 1)
+                .execInContainer("grep", "VmHWM", "/proc/1/status")
+                .getStdout();
+        return Long.parseLong(line.replaceAll("\\D", "")) / 1024;
     }
 
     @Override

@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Talks to one node without routing or retries, so that a test sees the refusals that the Java client hides. */
 final class RawNode implements AutoCloseable {
@@ -104,14 +105,21 @@ final class RawNode implements AutoCloseable {
 
     /** The node's own replica of the topic's only partition. */
     Group replica(String topic) {
+        return replicas(topic).findFirst().orElseThrow();
+    }
+
+    /** The committed records in all of the node's own replicas of the topic. */
+    long committedRecords(String topic) {
+        return replicas(topic).mapToLong(Group::getHighWatermark).sum();
+    }
+
+    private Stream<Group> replicas(String topic) {
         return ClusterServiceGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
                 .describeCluster(DescribeClusterRequest.getDefaultInstance())
                 .getLocalGroupsList()
                 .stream()
-                .filter(group -> group.getTopic().equals(topic))
-                .findFirst()
-                .orElseThrow();
+                .filter(group -> group.getTopic().equals(topic));
     }
 
     @Override

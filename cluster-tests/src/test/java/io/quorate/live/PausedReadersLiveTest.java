@@ -15,7 +15,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -36,7 +38,7 @@ class PausedReadersLiveTest {
     private static final int RECORD_BYTES = 1 << 10;
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
-    /** The bound in docs/reference/configuration.md: heap, direct memory, and the JVM's own memory. */
+    /** The bound in docs/guides/operations.md: heap, direct memory, and the JVM's own memory. */
     private static final long MOST_RESIDENT_MIB = 384 + 384 + 192;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -51,15 +53,13 @@ class PausedReadersLiveTest {
             client.admin().createTopic("orders", 1, 1);
             fill(client, "backlog");
             LiveCluster.Node node = cluster.node(1);
-            try (PausingReaders readers = new PausingReaders(node.clientAddress(), "backlog", READERS);
+            try (PausingReaders readers = new PausingReaders(node.clientAddress(), "backlog", List.of(0), READERS);
                     NumberedLoad load = NumberedLoad.steady(client, "orders", 0)) {
                 load.awaitProgress("beside the paused readers", 20_000);
                 assertEquals(RECORDS, count(client, "backlog"), "records that another reader got");
                 load.awaitProgress("later", 20_000);
 
-                readers.goOn();
-                Await.until("every reader has more, or knows why not", LIMIT, () -> readers.all().stream()
-                        .allMatch(PausedReadersLiveTest::hasMoreOrKnowsWhyNot));
+                readers.goOn(Set.of(PausingReaders.OVERLOADED), LIMIT);
                 load.finish();
                 load.verify(0);
             }
@@ -68,10 +68,6 @@ class PausedReadersLiveTest {
             LOG.info("{} paused readers: the node had {} MiB at most", READERS, resident);
             assertTrue(resident <= MOST_RESIDENT_MIB, "resident memory reached " + resident + " MiB");
         }
-    }
-
-    private static boolean hasMoreOrKnowsWhyNot(PausingReaders.PausingReader reader) {
-        return reader.responses() > 1 || reader.end().equals("OVERLOADED, with a time to try again");
     }
 
     private static void fill(QuorateClient client, String topic) {

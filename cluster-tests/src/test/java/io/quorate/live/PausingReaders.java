@@ -14,14 +14,18 @@ import io.grpc.protobuf.StatusProto;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /**
- * Many plain gRPC reads of one partition. Each takes one response and then pauses, like an application whose database
+ * Many plain gRPC reads of some partitions. Each takes one response and then pauses, like an application whose database
  * hangs. They use the default window of HTTP/2, 64 KiB.
  */
-final class PausingReaders implements AutoCloseable {
+public final class PausingReaders implements AutoCloseable {
+    public static final String OVERLOADED = "OVERLOADED, with a time to try again";
+
     private static final int WINDOW_BYTES = 65_535;
     private static final int READERS_PER_CONNECTION = 100;
 
@@ -29,22 +33,27 @@ final class PausingReaders implements AutoCloseable {
     private final List<PausingReader> readers = new ArrayList<>();
 
     /** One read and its state. */
-    static final class PausingReader extends ClientCall.Listener<ReadResponse> {
+    private static final class PausingReader extends ClientCall.Listener<ReadResponse> {
         private final ClientCall<ReadRequest, ReadResponse> call;
         private int responses;
+        /** Reason and whether there is a time to try again; empty while the read goes on. */
         private String end = "";
 
         private PausingReader(ClientCall<ReadRequest, ReadResponse> call) {
             this.call = call;
         }
 
-        synchronized int responses() {
-            return responses;
+        synchronized boolean hasMoreOrEndedAs(Set<String> ends) {
+            return responses > 1 || ends.contains(end);
         }
 
-        /** Reason and whether there is a time to try again; empty while the read goes on. */
-        synchronized String end() {
-            return end;
+        synchronized boolean isOverloaded() {
+            return end.equals(OVERLOADED);
+        }
+
+        @Override
+        public synchronized String toString() {
+            return responses + " responses; " + (end.isEmpty() ? "still open" : end);
         }
 
         @Override
@@ -58,7 +67,7 @@ final class PausingReaders implements AutoCloseable {
         }
     }
 
-    PausingReaders(String address, String topic, int count) {
+    public PausingReaders(String address, String topic, List<Integer> partitions, int count) {
         for (int i = 0; i < count; i++) {
             if (i % READERS_PER_CONNECTION == 0) {
                 connections.add(NettyChannelBuilder.forTarget(address)
@@ -79,19 +88,29 @@ final class PausingReaders implements AutoCloseable {
                     .setMaxBatchVersion(i % 2 == 0 ? 2 : 1)
                     .setPlain(i % 4 == 1)
                     .setTopic(topic)
+                    .setPartition(partitions.get(i % partitions.size()))
                     .setEarliest(true)
                     .build());
             call.halfClose();
         }
     }
 
-    List<PausingReader> all() {
-        return readers;
+    /** Whether the node has ended a read for lack of memory. */
+    public boolean anyIsOverloaded() {
+        return readers.stream().anyMatch(PausingReader::isOverloaded);
     }
 
-    /** Lets each read take one more response. */
-    void goOn() {
+    /** Lets each read take one more response, and waits until it has that response or one of these ends. */
+    public void goOn(Set<String> ends, Duration limit) {
         readers.forEach(reader -> reader.call.request(1));
+        Await.until("every reader has more, or knows why not", limit, () -> {
+            for (PausingReader reader : readers) {
+                if (!reader.hasMoreOrEndedAs(ends)) {
+                    throw new IllegalStateException("a reader has " + reader);
+                }
+            }
+            return true;
+        });
     }
 
     private static String describe(Status status, Metadata trailers) {
