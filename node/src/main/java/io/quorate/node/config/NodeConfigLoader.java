@@ -54,7 +54,7 @@ public final class NodeConfigLoader {
         file.ifPresent(loader::readFile);
         loader.readEnvironment(new TreeMap<>(environment));
         overrides.forEach(loader::readOverride);
-        memory.ifPresent(given -> given.defaults().forEach(loader.settings::putIfAbsent));
+        memory.ifPresent(given -> given.defaults(loader.finish()).forEach(loader.settings::putIfAbsent));
         return loader.finish();
     }
 

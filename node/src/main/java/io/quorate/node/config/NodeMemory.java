@@ -24,7 +24,7 @@ public record NodeMemory(long totalBytes, long heapBytes, long directBytes, Stri
     /** Classes, compiled code, stacks and the collector's tables. */
     private static final long JVM_BYTES = 192 * MIB;
 
-    /** Longer queues would only add latency, and must fit into the default of {@code disk.critical_free_bytes}. */
+    /** Longer queues would only add latency. */
     private static final long MAX_INFLIGHT_BYTES = 192 * MIB;
 
     /** The budgets of a heap of 8 GiB. They grow no further. */
@@ -41,21 +41,24 @@ public record NodeMemory(long totalBytes, long heapBytes, long directBytes, Stri
     }
 
     /** Returns the defaults of the budgets, by key name. Empty if they are the plain ones. */
-    Map<String, EffectiveConfig.Setting> defaults() {
+    Map<String, EffectiveConfig.Setting> defaults(EffectiveConfig set) {
         // An operator who sets a heap above the quarter wants it for something else, such as partitions.
         long share = Math.min(Math.min(totalBytes / 4, MAX_SHARE_BYTES), Math.min(heapBytes, directBytes));
         if (share <= PLAIN_HEAP_BYTES || neededBytes() > totalBytes) {
             return Map.of();
         }
+        // The appends under way must fit into the reserve of a disk that is getting full.
+        long reserve = set.get(ConfigKeys.CRITICAL_FREE_BYTES);
+        long maxInflight = reserve == 0 ? MAX_INFLIGHT_BYTES : Math.min(MAX_INFLIGHT_BYTES, reserve / 4 * 3);
         return Map.ofEntries(
-                grown(ConfigKeys.MAX_INFLIGHT_BYTES, share, MAX_INFLIGHT_BYTES),
+                grown(ConfigKeys.MAX_INFLIGHT_BYTES, share, maxInflight),
                 grown(ConfigKeys.MAX_TAIL_BYTES, share, share),
                 grown(ConfigKeys.MAX_UNREAD_BYTES, share, share));
     }
 
     private static Map.Entry<String, EffectiveConfig.Setting> grown(ConfigKey<Long> key, long share, long maxBytes) {
         long plain = key.defaultValue().orElseThrow();
-        long bytes = Math.min(maxBytes, share / MIB * plain / PLAIN_HEAP_BYTES * MIB);
+        long bytes = Math.max(plain, Math.min(maxBytes, share / MIB * plain / PLAIN_HEAP_BYTES * MIB));
         return Map.entry(
                 key.name(), new EffectiveConfig.Setting(bytes, key.type().format(bytes), ConfigOrigin.MEMORY));
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.PeerMessage;
@@ -150,6 +151,43 @@ class UnflushedMemoryTest {
         cluster.await("the batch to be stored", () -> stored(partitions.get(0)) == 1);
 
         assertEquals(1, Collections.max(answers.values()), "answers by group: " + answers);
+    }
+
+    @Test
+    @DisplayName("does not take a dropped append for a sign of life of a leader that has died since")
+    void deadLeader() {
+        List<TopicPartition> orphans = partitions.stream()
+                .filter(partition -> cluster.leader(partition) == cluster.node(1))
+                .toList();
+        follower.hangDisk();
+        appendToAll();
+        long diedMillis = cluster.nowMillis();
+
+        cluster.node(1).kill();
+        cluster.run(5);
+        follower.unhangDisk();
+
+        orphans.forEach(cluster::leader);
+        long tookMillis = cluster.nowMillis() - diedMillis;
+        assertTrue(tookMillis < 20 * VirtualCluster.TICK_MILLIS, "it took " + tookMillis + " ms");
+    }
+
+    @Test
+    @DisplayName("tells a leader that dropped entries have arrived, so that it does not blame the network")
+    void reportsDropped() {
+        TopicPartition quiet = partitions.remove(0);
+        follower.hangDisk();
+        appendToAll();
+
+        cluster.append(quiet, VirtualCluster.plain("is dropped"));
+        cluster.run(3_000);
+
+        ClusterView.GroupView group = cluster.leader(quiet).api().view().localGroups().stream()
+                .filter(view -> view.topic().equals(quiet.topic()) && view.partition() == quiet.partition())
+                .findFirst()
+                .orElseThrow();
+        assertTrue(group.followers().stream().anyMatch(view -> view.matchIndex() < group.lastIndex()));
+        assertTrue(group.followers().stream().allMatch(view -> view.receivedIndex() == group.lastIndex()));
     }
 
     private void appendToAll() {

@@ -49,6 +49,14 @@ class NodeMemoryTest {
         assertEquals("192 64 682", budgets(load(memory("8g", "2g", "2g"), "limits.max_tail_bytes=64MiB")));
     }
 
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({"128MiB,96", "70MiB,64", "0,192", "1GiB,192"})
+    @DisplayName("keep the appends under way below disk.critical_free_bytes")
+    void criticalFreeBytes(String reserve, String mebibytes) {
+        assertEquals(
+                mebibytes + " 341 682", budgets(load(memory("8g", "2g", "2g"), "disk.critical_free_bytes=" + reserve)));
+    }
+
     @Test
     @DisplayName("come with a warning if heap, direct memory and the JVM exceed the memory")
     void warning() {

@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.disk;
 
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.raft.Persist;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.AppendRequest;
+import io.quorate.raft.message.HeartbeatResponse;
 import io.quorate.raft.message.InstallSnapshot;
 import io.quorate.raft.message.Message;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +40,8 @@ public final class UnflushedBudget {
 
     private record Write(long sequence, long bytes) {}
 
-    private record Dropped(NodeId from, AppendRequest next) {}
+    /** @param receivedIndex the last entry that was dropped in this term; 0 if there were only probes */
+    private record Dropped(NodeId from, AppendRequest next, long receivedIndex) {}
 
     private final EventLoop loop;
     private final long maxBytes;
@@ -101,7 +105,7 @@ public final class UnflushedBudget {
             for (int i = 0; i < entries.size(); i++) {
                 sizeBytes += entries.get(i).sizeBytes();
             }
-            if (bytes < maxBytes && dropped == null) {
+            if (dropped == null && (bytes < maxBytes || entries.isEmpty())) {
                 admittedBytes += sizeBytes;
                 bytes += sizeBytes;
                 return true;
@@ -113,9 +117,38 @@ public final class UnflushedBudget {
             EntryId last = entries.isEmpty()
                     ? append.previous()
                     : entries.get(entries.size() - 1).id();
-            dropped = new Dropped(from, new AppendRequest(append.term(), last, List.of(), append.commitIndex()));
+            long earlierIndex = dropped != null && dropped.next().term() == append.term() ? dropped.receivedIndex() : 0;
+            dropped = new Dropped(
+                    from,
+                    new AppendRequest(append.term(), last, List.of(), append.commitIndex()),
+                    Math.max(earlierIndex, entries.isEmpty() ? 0 : last.index()));
             droppedBytes += sizeBytes;
             return false;
+        }
+
+        /**
+         * Adds the dropped entries to those that an answer to a heartbeat reports as received. Otherwise the leader would
+         * blame its network, and give way. Other messages stay as they are.
+         */
+        public Message withDropped(Message sent) {
+            if (dropped != null
+                    && sent instanceof HeartbeatResponse answer
+                    && answer.term() == dropped.next().term()
+                    && answer.receivedIndex().orElse(0) < dropped.receivedIndex()) {
+                return new HeartbeatResponse(
+                        answer.term(), answer.round(), answer.quiescent(), OptionalLong.of(dropped.receivedIndex()));
+            }
+            return sent;
+        }
+
+        /**
+         * Leaves the queue if the dropped append came from this node, which may be dead. The empty append would pass for a
+         * sign of life, and delay the election. A leader that lives probes again by itself.
+         */
+        public void onLost(NodeId node) {
+            if (dropped != null && MemberId.node(dropped.from()).equals(node)) {
+                leaveQueue();
+            }
         }
 
         /** Counts the admitted entries until this persist is durable. If it is empty, the core has kept none of them. */
@@ -149,10 +182,14 @@ public final class UnflushedBudget {
             persisted(Long.MAX_VALUE);
             ignored();
             if (dropped != null) {
-                queue.remove(this);
-                dropped = null;
-                droppedBytes = 0;
+                leaveQueue();
             }
+        }
+
+        private void leaveQueue() {
+            queue.remove(this);
+            dropped = null;
+            droppedBytes = 0;
         }
 
         /** Returns how many bytes the leader will probably send now. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.replica;
 
+import io.quorate.node.replication.disk.UnflushedBudget;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.PeerMessage;
@@ -21,9 +22,11 @@ final class PeerOutbox {
     private final long groupId;
     private final ArrayDeque<Held> held = new ArrayDeque<>(1);
     private final int tenure;
+    private final UnflushedBudget.Account unflushed;
     private long persistedSequence;
 
-    PeerOutbox(Transport transport, GroupName name, NodeId self) {
+    PeerOutbox(Transport transport, GroupName name, NodeId self, UnflushedBudget.Account unflushed) {
+        this.unflushed = unflushed;
         this.transport = transport;
         this.groupId = name.groupId();
         this.tenure = MemberId.tenure(self);
@@ -34,7 +37,7 @@ final class PeerOutbox {
             Envelope envelope = envelopes.get(i);
             transport.send(
                     MemberId.node(envelope.to()),
-                    new PeerMessage.ForGroup(groupId, tenure, MemberId.tenure(envelope.to()), envelope.message()));
+                    new PeerMessage.ForGroup(groupId, tenure, MemberId.tenure(envelope.to()), unflushed.withDropped(envelope.message())));
         }
     }
 

@@ -170,7 +170,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
                 context.observer(),
                 this,
                 core,
-                new PeerOutbox(context.transport(), name, core.self()));
+                new PeerOutbox(context.transport(), name, core.self(), unflushed));
         EntryId snapshotEnd = recovered.snapshotEnd();
         boolean known = snapshotEnd.index() > 0 && store.damage().isEmpty();
         if (known) {
@@ -331,6 +331,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** Tells the core that a node has been silent for this many ticks. */
     void silent(NodeId node, int silentTicks) {
         ticks.onPeerLost();
+        unflushed.onLost(node);
         if (running) {
             run(() -> {
                 membersOn(node).forEach(member -> core.silent(member, silentTicks));
@@ -391,6 +392,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** The connection to a node broke. */
     public void disconnected(NodeId node) {
         ticks.onPeerLost();
+        unflushed.onLost(node);
         turns.ticked().expectAbsentFollowers();
         runInput(() -> membersOn(node).forEach(member -> core.disconnected(member, name.groupId())));
     }
