@@ -88,16 +88,17 @@ class LauncherTest {
 
     @ParameterizedTest(name = "{0} on {1} cores")
     @CsvSource({
-        "'',64,384m,Serial",
-        "960MiB,64,384m,Serial",
-        "2GiB,64,512m,Serial",
-        "08GiB,3,2048m,Serial",
-        "4294967296,4,1024m,G1",
-        "1TiB,64,8192m,G1"
+        "'',64,384m,384m,Serial",
+        "960MiB,64,384m,384m,Serial",
+        "1280MiB,64,384m,576m,Serial",
+        "2GiB,64,512m,640m,Serial",
+        "08GiB,3,2048m,2048m,Serial",
+        "4294967296,4,1024m,1024m,G1",
+        "1TiB,64,8192m,8192m,G1"
     })
     @DisplayName("derives heap, direct memory and collector of a server from QUORATE_MEMORY and the cores")
-    void memory(String memory, String cores, String heap, String collector) throws Exception {
-        assertChosen(Map.of("QUORATE_MEMORY", memory, "CORES", cores), heap, heap, collector);
+    void memory(String memory, String cores, String heap, String direct, String collector) throws Exception {
+        assertChosen(Map.of("QUORATE_MEMORY", memory, "CORES", cores), heap, direct, collector);
     }
 
     @ParameterizedTest(name = "{0}: {2} in {1}")

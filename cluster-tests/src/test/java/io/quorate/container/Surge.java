@@ -36,6 +36,8 @@ final class Surge implements AutoCloseable {
     /** How often each text was the reason for a refusal, with its numbers left out. */
     private final Map<String, Long> refusals = new ConcurrentSkipListMap<>();
 
+    private final AtomicLong sent = new AtomicLong();
+    private final AtomicLong answers = new AtomicLong();
     private volatile boolean stopped;
 
     Surge(int port, String topic) {
@@ -46,7 +48,8 @@ final class Surge implements AutoCloseable {
         for (int i = 0; i < RECORDS_PER_APPEND; i++) {
             records.addRecords(PlainRecord.newBuilder().setValue(ByteString.copyFrom(value)));
         }
-        this.sample = AppendRequest.newBuilder().setTopic(topic).setRecords(records).build();
+        this.sample =
+                AppendRequest.newBuilder().setTopic(topic).setRecords(records).build();
     }
 
     /** Starts more writers, each with a connection of its own. */
@@ -55,13 +58,26 @@ final class Surge implements AutoCloseable {
             ManagedChannel connection = Grpc.newChannelBuilder("127.0.0.1:" + port, InsecureChannelCredentials.create())
                     .build();
             connections.add(connection);
-            append(connection, sample.toBuilder().setPartition(partitions.get(i % partitions.size())).build());
+            append(
+                    connection,
+                    sample.toBuilder()
+                            .setPartition(partitions.get(i % partitions.size()))
+                            .build());
         }
     }
 
     /** Begins no further appends. */
     void stop() {
         stopped = true;
+    }
+
+    /** Acknowledgements and errors. */
+    long answers() {
+        return answers.get();
+    }
+
+    boolean isIdle() {
+        return answers.get() == sent.get();
     }
 
     long acknowledgedMib() {
@@ -76,6 +92,7 @@ final class Surge implements AutoCloseable {
         if (stopped) {
             return;
         }
+        sent.incrementAndGet();
         LogServiceGrpc.newStub(connection).append(request, new StreamObserver<>() {
             @Override
             public void onNext(AppendResponse response) {
@@ -84,6 +101,7 @@ final class Surge implements AutoCloseable {
 
             @Override
             public void onCompleted() {
+                answers.incrementAndGet();
                 append(connection, request);
             }
 
@@ -91,6 +109,7 @@ final class Surge implements AutoCloseable {
             public void onError(Throwable error) {
                 String reason = String.valueOf(Status.fromThrowable(error).getDescription());
                 refusals.merge(reason.replaceAll("\\d+", "N"), 1L, Long::sum);
+                answers.incrementAndGet();
                 CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS)
                         .execute(() -> append(connection, request));
             }

@@ -37,7 +37,11 @@ final class PeerOutbox {
             Envelope envelope = envelopes.get(i);
             transport.send(
                     MemberId.node(envelope.to()),
-                    new PeerMessage.ForGroup(groupId, tenure, MemberId.tenure(envelope.to()), unflushed.withDropped(envelope.message())));
+                    new PeerMessage.ForGroup(
+                            groupId,
+                            tenure,
+                            MemberId.tenure(envelope.to()),
+                            unflushed.withDropped(envelope.message())));
         }
     }
 
