@@ -40,9 +40,12 @@ class MemoryLimitTest {
     private static final int WRITERS = 400;
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
-    /** An overloaded node may also lose a leadership. */
-    private static final Set<String> REFUSALS =
-            Set.of(PausingReaders.OVERLOADED, "NO_LEADER, with a time to try again", "NOT_LEADER");
+    /** While both followers are frozen, node 1 may also lose its leaderships. */
+    private static final Set<String> REFUSALS = Set.of(
+            PausingReaders.OVERLOADED,
+            "NO_QUORUM, with a time to try again",
+            "NO_LEADER, with a time to try again",
+            "NOT_LEADER");
 
     private final long limitMib = 1024L * Integer.getInteger("memory.gib", 1);
     private final long heapMib = Math.max(384, Math.min(8192, limitMib / 4));
@@ -87,9 +90,12 @@ class MemoryLimitTest {
                 cluster.pause(3);
                 writers.add(own.size(), own);
                 followed.add(8, ledBy(2, topic));
-                await(cluster, "the tails are full", () -> writers.acknowledgedMib() >= 16L * own.size());
+                await(cluster, "there is a backlog", () -> writers.acknowledgedMib() >= 4L * own.size());
                 try (PausingReaders readers = new PausingReaders("127.0.0.1:" + cluster.port(1), TOPIC, own, READERS)) {
                     await(cluster, "a reader is refused", readers::anyIsOverloaded);
+                    // Only partitions with readers keep long tails.
+                    long fullMib = writers.acknowledgedMib() + 16L * own.size();
+                    await(cluster, "the tails are full", () -> writers.acknowledgedMib() >= fullMib);
 
                     cluster.pause(2);
                     writers.add(WRITERS, own);
