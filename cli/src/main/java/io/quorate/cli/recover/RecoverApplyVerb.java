@@ -10,7 +10,6 @@ import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Recovery;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -41,7 +40,7 @@ final class RecoverApplyVerb extends RecoveryStep {
 
     @Override
     void run() throws IOException {
-        Optional<Plan> plan = file == null ? Optional.empty() : Optional.of(Plan.parse(read(List.of(file))));
+        Optional<Plan> plan = file == null ? Optional.empty() : Optional.of(Plan.parse(read(file)));
         if (plan.isPresent() && !acceptsLoss) {
             plan.get().describe().stream().map(TextBytes::printable).forEach(terminal()::println);
             throw new CliException(

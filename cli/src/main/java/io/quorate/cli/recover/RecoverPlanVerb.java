@@ -5,6 +5,7 @@ import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Recovery;
+import io.quorate.node.cluster.recovery.Reports;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -42,9 +43,13 @@ final class RecoverPlanVerb extends RecoveryStep {
         print(plan.describe(), plan.line());
     }
 
-    private String readReports() throws IOException {
+    private Reports readReports() throws IOException {
         try {
-            return read(reports);
+            Reports all = new Reports();
+            for (Path file : reports) {
+                all.add(read(file));
+            }
+            return all;
         } catch (NoSuchFileException missing) {
             String name = String.valueOf(Path.of(missing.getFile()).getFileName());
             if (gone.isEmpty() || !name.matches("[0-9][0-9,]*")) {

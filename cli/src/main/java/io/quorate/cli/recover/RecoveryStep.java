@@ -70,20 +70,14 @@ abstract class RecoveryStep extends Verb {
                         null));
     }
 
-    /** Joins the texts of the files. */
-    final String read(List<Path> files) throws IOException {
-        StringBuilder text = new StringBuilder();
-        for (Path file : files) {
-            int room = Math.max(0, Recovery.MAX_TEXT_BYTES - text.length());
-            byte[] bytes = read(file, room + 1);
-            if (bytes.length > room) {
-                throw CliException.usage(
-                        "the input has more than " + Recovery.MAX_TEXT_BYTES + " bytes, which no reports or plans have",
-                        "give only the output of the step before");
-            }
-            text.append(new String(bytes, StandardCharsets.ISO_8859_1)).append('\n');
+    final String read(Path file) throws IOException {
+        byte[] bytes = read(file, Recovery.MAX_TEXT_BYTES + 1);
+        if (bytes.length > Recovery.MAX_TEXT_BYTES) {
+            throw CliException.usage(
+                    "the input has more than " + Recovery.MAX_TEXT_BYTES + " bytes, which no report or plan has",
+                    "give only the output of the step before, and each report in a file of its own");
         }
-        return text.toString();
+        return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 
     private byte[] read(Path file, int maxBytes) throws IOException {

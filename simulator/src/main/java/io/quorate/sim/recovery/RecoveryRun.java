@@ -11,6 +11,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Recovery;
 import io.quorate.node.seam.PeerMessage;
@@ -92,7 +93,7 @@ public final class RecoveryRun {
         time = new VirtualTime(trace);
         SimulationOptions options =
                 SimulationOptions.draw(prng.split(), Set.of()).calm();
-        List<NodeId> founders = IntStream.rangeClosed(1, prng.nextInt(3) == 0 ? 5 : 3)
+        List<NodeId> founders = IntStream.rangeClosed(1, prng.nextInt(3) > 0 ? 3 : seed % 2 == 0 ? 7 : 5)
                 .mapToObj(NodeId::new)
                 .toList();
         network = new SimulatedNetwork(
@@ -323,7 +324,7 @@ public final class RecoveryRun {
         }
         await("all replicas", () -> nodes.stream()
                 .map(node -> node.api().view())
-                .allMatch(view -> view.metadata().voters().size() == nodes.size()
+                .allMatch(view -> view.metadata().voters().size() == Math.min(nodes.size(), MetadataLimits.VOTERS)
                         && view.topics().stream()
                                 .flatMap(topic -> topic.partitions().stream())
                                 .allMatch(partition -> partition.joining().isEmpty()

@@ -18,7 +18,7 @@ import java.util.Set;
  * directory is in use or cannot be read, and {@link RecoveryRefusedException} if their input does not fit.
  */
 public final class Recovery {
-    /** The limit for the text of all reports together, or of a plan. */
+    /** The limit for a text with reports or a plan. */
     public static final int MAX_TEXT_BYTES = Document.MAX_BYTES;
 
     private Recovery() {}
@@ -66,8 +66,12 @@ public final class Recovery {
      * @param random any number; it tells this recovery from all others
      */
     public static Plan plan(String reports, Set<Integer> gone, long random, long nowMillis) {
-        return new Plan(new Planner(Document.REPORT.allIn(reports, SurvivorReport::parseFrom))
-                .plan(gone, random | 1, nowMillis));
+        return plan(new Reports().add(reports), gone, random, nowMillis);
+    }
+
+    /** The same for at least one report that is read already. */
+    public static Plan plan(Reports reports, Set<Integer> gone, long random, long nowMillis) {
+        return new Plan(new Planner(reports.all()).plan(gone, random | 1, nowMillis));
     }
 
     /**
