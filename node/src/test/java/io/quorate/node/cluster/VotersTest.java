@@ -7,23 +7,34 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.Health;
 import io.quorate.node.cluster.diagnosis.ZoneDiagnosis;
+import io.quorate.node.cluster.recovery.Plan;
+import io.quorate.node.cluster.recovery.Recovery;
+import io.quorate.node.cluster.recovery.Reports;
 import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.seam.PeerMessage;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 @DisplayName("The registry of more than five nodes")
 class VotersTest {
+    private static final Path DATA = Path.of("/data");
+
     private VirtualCluster cluster;
     /** One letter for each node. */
     private String zones;
@@ -175,17 +186,42 @@ class VotersTest {
     }
 
     @Test
-    @DisplayName("replaces a voter that is heard, but whose disk hangs")
+    @DisplayName("replaces a voter that is heard, but whose disk hangs, though the registry has no new entry")
     void hangingDisk() {
         startIn("abcdef");
-        int hanging = followingVoter();
+        List<Integer> replicas =
+                cluster.create("orders", 1, 5, 0).value().partitions().get(0).replicas();
+        cluster.run(2_000);
+        int hanging = replicas.stream()
+                .skip(1)
+                .filter(node -> voters().contains(node) && node != registry().leaderId())
+                .findFirst()
+                .orElseThrow();
 
         cluster.node(hanging).hangDisk();
-        cluster.create("orders", 1, 1, 0).value();
-        cluster.run(REPLACE_VOTER_AFTER_MILLIS + 3_000);
+        cluster.append(new TopicPartition("orders", 0), VirtualCluster.plain("a"));
+        cluster.run(REPLACE_VOTER_AFTER_MILLIS + 4_000);
 
         assertEquals(5, voters().size());
         assertFalse(voters().contains(hanging));
+    }
+
+    /** The node stays in contact, but its replicas answer no more. */
+    private void silenceReplicasOf(int node) {
+        cluster.network().drop((from, message) -> from.value() == node && message instanceof PeerMessage.ForGroup);
+    }
+
+    @Test
+    @DisplayName("replaces a voter whose replica has fallen silent while the registry is idle")
+    void silentReplica() {
+        startIn("abcdef");
+        int silent = followingVoter();
+
+        silenceReplicasOf(silent);
+        cluster.run(30_000 + REPLACE_VOTER_AFTER_MILLIS + 2_000);
+
+        assertEquals(5, voters().size());
+        assertFalse(voters().contains(silent));
     }
 
     @Test
@@ -356,5 +392,133 @@ class VotersTest {
         cluster.change(new ClusterChange.ReadmitNode(1)).value();
 
         cluster.awaitReady();
+    }
+
+    /** Plans from the disks of the nodes that are not gone, and reads each report by itself, as the command does. */
+    private Plan planWithout(List<Integer> gone) {
+        Reports reports = new Reports();
+        cluster.all().stream()
+                .filter(node -> !gone.contains(node.id().value()))
+                .forEach(node -> reports.add(
+                        Recovery.inspect(node.disk(), DATA).orElseThrow().line()));
+        return Recovery.plan(reports, Set.copyOf(gone), 2, cluster.currentTimeMillis());
+    }
+
+    private Plan.Verdict registryWithout(List<Integer> gone) {
+        return planWithout(gone).groups().get(0).verdict();
+    }
+
+    private List<String> topicsOf(VirtualNode node) {
+        return node.api().view().topics().stream()
+                .map(ClusterView.TopicView::name)
+                .toList();
+    }
+
+    @Test
+    @DisplayName("is called complete by a recovery only with three voters, and goes on from learners alone")
+    void recovery() {
+        startIn("aaabbbccc");
+        cluster.create("orders", 1, 3, 0).value();
+        cluster.run(500);
+        List<Integer> voters = voters();
+        List<Integer> learners = learners();
+        List<VirtualNode> survivors = learners.stream().map(cluster::node).toList();
+        survivors.forEach(VirtualNode::kill);
+        cluster.run(3_000);
+        cluster.create("late", 1, 1, 0).value();
+        cluster.running().forEach(VirtualNode::kill);
+
+        assertEquals(
+                Plan.Verdict.COMPLETE,
+                registryWithout(Stream.concat(learners.stream(), voters.stream().limit(2))
+                        .toList()));
+        assertEquals(Plan.Verdict.MAY_LACK, registryWithout(voters.subList(0, 3)));
+        assertEquals(Plan.Verdict.MAY_LACK, registryWithout(voters));
+
+        Plan plan = planWithout(voters);
+        survivors.forEach(node -> Recovery.apply(node.disk(), DATA, Optional.of(plan)));
+        survivors.forEach(VirtualNode::start);
+        cluster.awaitReady();
+        awaitVoters(4);
+        survivors.forEach(node -> assertEquals(List.of("orders"), topicsOf(node)));
+
+        voters.forEach(node -> cluster.node(node).start());
+        cluster.run(3_000);
+        voters.forEach(node ->
+                assertTrue(cluster.node(node).api().view().metadata().failure().contains("was recovered")));
+        assertEquals(learners, voters());
+    }
+
+    @Test
+    @DisplayName("stops no other node if only three voters were adopted, though these elect a leader")
+    void votersAdopted() {
+        startIn("aaabbbccc");
+        List<VirtualNode> three = voters().stream().limit(3).map(cluster::node).toList();
+        List<VirtualNode> others =
+                cluster.all().stream().filter(node -> !three.contains(node)).toList();
+        cluster.all().forEach(VirtualNode::kill);
+        three.forEach(VirtualNode::adopt);
+        three.forEach(VirtualNode::start);
+        cluster.awaitReady();
+        cluster.run(3_000);
+
+        others.forEach(VirtualNode::start);
+        cluster.run(5_000);
+
+        cluster.all()
+                .forEach(node -> assertTrue(
+                        node.api().isReady(), node.api().view().metadata().failure()));
+    }
+
+    @Test
+    @DisplayName(
+            "is restored from copies that were made in turn, though each copy took longer than a voter may be down")
+    void slowBackup() {
+        startIn("aabbcc");
+        cluster.create("orders", 1, 3, 0).value();
+        List<Integer> before = voters();
+        List<SimulatedDisk> copies = new ArrayList<>();
+        for (VirtualNode node : cluster.all()) {
+            cluster.change(new ClusterChange.DrainNode(node.id().value(), false))
+                    .value();
+            cluster.run(1_000);
+            node.kill();
+            copies.add(node.backup());
+            cluster.run(REPLACE_VOTER_AFTER_MILLIS + 2_000);
+            node.start();
+            cluster.awaitReady();
+            cluster.change(new ClusterChange.DrainNode(node.id().value(), true)).value();
+            assertEquals(before, voters());
+        }
+        cluster.all().forEach(VirtualNode::kill);
+
+        for (VirtualNode node : cluster.all()) {
+            node.restore(copies.remove(0));
+            node.adopt();
+            node.start();
+        }
+        cluster.awaitReady();
+        cluster.create("later", 1, 1, 0).value();
+        cluster.run(1_000);
+
+        cluster.all().forEach(node -> assertEquals(List.of("later", "orders"), topicsOf(node)));
+    }
+
+    @Test
+    @DisplayName("refuses a new id when its nodes could record no further one, and takes that of a removed node")
+    void ids() {
+        startIn("aabbcc");
+        for (int node = 7; node <= 256; node++) {
+            cluster.change(new ClusterChange.AddNode(node, "peer-" + node + ":75"))
+                    .value();
+            cluster.change(new ClusterChange.RemoveNode(node)).value();
+        }
+
+        assertEquals(
+                "a cluster uses at most 256 node ids in its life, so it cannot take 257; use the id of a removed node",
+                cluster.change(new ClusterChange.AddNode(257, "peer-257:75"))
+                        .refusal()
+                        .message());
+        cluster.join(7);
     }
 }

@@ -15,6 +15,8 @@ public final class MetadataLimits {
     public static final int MAX_PARTITIONS_PER_REQUEST = 12_000;
 
     public static final int MAX_NODES = 100;
+    /** Removed nodes count too, since each node keeps its record of them in a file of limited size. */
+    static final int MAX_NODE_IDS = 256;
     /** All founders vote at first. A cluster without {@link Feature#LEARNERS} has no more nodes than this. */
     public static final int MAX_FOUNDERS = 9;
 

@@ -158,6 +158,15 @@ final class OperatorChanges {
                     "node " + add.nodeId() + " is a member of the cluster already");
             return;
         }
+        if (!registry.nodes().containsKey(node.get()) && registry.nodes().size() >= MetadataLimits.MAX_NODE_IDS) {
+            request.refuse(
+                    Reason.CHANGE_REFUSED,
+                    add.nodeId(),
+                    "a cluster uses at most " + MetadataLimits.MAX_NODE_IDS
+                            + " node ids in its life, so it cannot take " + add.nodeId()
+                            + "; use the id of a removed node");
+            return;
+        }
         propose(
                 new Change.AddNode(node.get(), add.peerAddress()),
                 "node " + add.nodeId() + " may join; start it with node.join on an empty directory, and add it to"

@@ -31,6 +31,9 @@ final class RegistryMembers {
     /** A member is fit if it has shown progress within this time. The leader looks at least once a second. */
     private static final long FIT_WITHIN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    /** An idle leader is woken this often. Otherwise it would not notice that a follower's replica has failed. */
+    private static final long PROBE_EVERY_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     private final MetadataStateMachine registry;
     private final Replica replica;
     private final Peers peers;
@@ -40,11 +43,17 @@ final class RegistryMembers {
     /** By member id. Empty while all nodes vote. */
     private final SortedMap<NodeId, Progress> progress = new TreeMap<>();
 
+    /** Whether the core may hold a request for other members. */
+    private boolean hasAsked;
+
+    private long probedNanos;
+
     RegistryMembers(MetadataStateMachine registry, Replica replica, Peers peers, Clock clock, long lostAfterMillis) {
         this.registry = registry;
         this.replica = replica;
         this.peers = peers;
         this.clock = clock;
+        this.probedNanos = clock.nanoTime();
         this.lostAfterNanos = TimeUnit.MILLISECONDS.toNanos(lostAfterMillis);
     }
 
@@ -74,9 +83,16 @@ final class RegistryMembers {
         List<NodeId> learners = belonging.stream()
                 .filter(member -> !voters.contains(member) && (now.isMember(member) || takesPart(member)))
                 .toList();
-        if (!voters.isEmpty() && !now.equals(new Membership(voters, List.of(), learners))) {
-            replica.changeMembership(new Membership(voters, List.of(), learners));
+        Membership wanted = voters.isEmpty() ? now : new Membership(voters, List.of(), learners);
+        if (!wanted.equals(now)) {
+            hasAsked = true;
+            replica.changeMembership(wanted);
             return List.of();
+        }
+        if (hasAsked && replica.hasSettledOn(now)) {
+            // The core would go on with an earlier request as soon as its new voter has caught up.
+            hasAsked = false;
+            replica.changeMembership(now);
         }
         return core.membershipAt(core.commitIndex()).equals(now) ? emptied : List.of();
     }
@@ -124,12 +140,20 @@ final class RegistryMembers {
     private void observe(List<NodeId> members) {
         RaftCore core = replica.core();
         SortedMap<NodeId, Long> matched = new TreeMap<>();
-        core.followers().forEach(follower -> matched.put(follower.follower(), follower.matchIndex()));
+        core.followers().stream()
+                .filter(follower ->
+                        follower.silentTicks() < replica.context().raft().electionTimeoutTicks())
+                .forEach(follower -> matched.put(follower.follower(), follower.matchIndex()));
         matched.put(core.self(), core.commitIndex());
         progress.keySet().retainAll(members);
         for (NodeId member : members) {
+            boolean works = takesPart(member) && replica.context().disk().answers(member);
             progress.computeIfAbsent(member, first -> new Progress())
-                    .observe(takesPart(member) ? matched.getOrDefault(member, 0L) : 0, isDrained(member));
+                    .observe(works ? matched.getOrDefault(member, 0L) : 0, isDrained(member));
+        }
+        if (clock.nanoTime() - probedNanos >= PROBE_EVERY_NANOS) {
+            probedNanos = clock.nanoTime();
+            replica.wake();
         }
     }
 

@@ -5,10 +5,11 @@ import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Chooses the nodes that vote in the registry of a large cluster. A voter keeps its vote unless it is lost, leaves, or
- * is in a zone that has too many. No choice has fewer fit voters than the present one, unless all its voters are fit.
+ * is in a zone that has too many. While a voter is away, only lost ones are replaced.
  */
 public final class VoterChoice {
     /** From the best voter to the worst. */
@@ -27,17 +28,13 @@ public final class VoterChoice {
         }
     }
 
-    public record Candidate(NodeId node, boolean votes, Condition condition) {
-        private boolean isFirstChoice() {
-            return condition == Condition.FIT || votes && condition == Condition.AWAY;
-        }
-    }
+    public record Candidate(NodeId node, boolean votes, Condition condition) {}
 
     private VoterChoice() {}
 
     /**
      * @param candidates among equals, an earlier one is preferred
-     * @return fewer than {@code count} if too few are fit; more while a further voter is still needed
+     * @return fewer than {@code count} if too few are fit; more while a voter is away
      */
     public static List<NodeId> of(List<Candidate> candidates, Zones zones, int count) {
         List<Candidate> ranked = candidates.stream()
@@ -45,24 +42,25 @@ public final class VoterChoice {
                 .sorted(Comparator.comparing((Candidate candidate) -> !candidate.votes())
                         .thenComparing(Candidate::condition))
                 .toList();
-        List<NodeId> chosen = new ArrayList<>(zones.choose(
-                nodesOf(ranked.stream().filter(Candidate::isFirstChoice).toList()), count, ""));
-        ranked.stream()
-                .filter(candidate -> !candidate.isFirstChoice())
-                .sorted(Comparator.comparing(Candidate::condition))
-                .limit(count - chosen.size())
-                .forEach(candidate -> chosen.add(candidate.node()));
-
-        List<Candidate> voters = ranked.stream().filter(Candidate::votes).toList();
-        boolean dropsFit =
-                voters.stream().anyMatch(voter -> voter.condition().isFit() && !chosen.contains(voter.node()));
-        boolean keepsUnfit =
-                voters.stream().anyMatch(voter -> !voter.condition().isFit() && chosen.contains(voter.node()));
-        // Such a change could leave no majority. It waits until the unfit voter is back or lost.
-        return dropsFit && keepsUnfit ? nodesOf(voters) : chosen;
+        // Without the vote of a fit node, a group with an absent voter might have no majority.
+        boolean waits = ranked.stream().anyMatch(candidate -> candidate.condition() == Condition.AWAY);
+        List<NodeId> chosen = new ArrayList<>(
+                waits
+                        ? nodesOf(ranked, candidate -> candidate.votes() && candidate.condition() != Condition.LOST)
+                        : zones.choose(
+                                nodesOf(ranked, candidate -> candidate.condition() == Condition.FIT), count, ""));
+        while (chosen.size() < Math.min(count, ranked.size())) {
+            ranked.stream()
+                    .filter(candidate -> !chosen.contains(candidate.node()))
+                    .min(Comparator.comparing(Candidate::condition)
+                            .thenComparing(candidate -> !candidate.votes())
+                            .thenComparingInt(candidate -> zones.countBeside(candidate.node(), chosen)))
+                    .ifPresent(best -> chosen.add(best.node()));
+        }
+        return chosen;
     }
 
-    private static List<NodeId> nodesOf(List<Candidate> candidates) {
-        return candidates.stream().map(Candidate::node).toList();
+    private static List<NodeId> nodesOf(List<Candidate> candidates, Predicate<Candidate> condition) {
+        return candidates.stream().filter(condition).map(Candidate::node).toList();
     }
 }

@@ -324,7 +324,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     }
 
     /** Wakes the replica if it is idle. */
-    void wake() {
+    public void wake() {
         runInput(core::wake);
     }
 

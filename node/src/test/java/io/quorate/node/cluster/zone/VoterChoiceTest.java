@@ -36,7 +36,8 @@ class VoterChoiceTest {
     }
 
     @Test
-    @DisplayName("in random clusters promotes only fit nodes, never costs the majority, and does not flap")
+    @DisplayName(
+            "in random clusters promotes only fit nodes, replaces lost ones, keeps the majority, and does not flap")
     void random() {
         for (int seed = 0; seed < 5_000; seed++) {
             Prng random = new Prng(seed);
@@ -59,6 +60,13 @@ class VoterChoiceTest {
             String story = "seed " + seed;
             assertEquals(
                     0, count(before, node -> !node.votes() && !isFit(node) && chosen.contains(node.node())), story);
+            boolean waits = count(before, node -> node.votes() && node.condition() == Condition.AWAY) > 0;
+            long dropped = count(
+                    before,
+                    node -> node.votes() && node.condition() != Condition.LOST && !chosen.contains(node.node()));
+            assertTrue(!waits || dropped == 0, story);
+            long lostVoters = count(after, node -> node.votes() && node.condition() == Condition.LOST);
+            assertTrue(lostVoters == 0 || count(after, node -> !node.votes() && isFit(node)) == 0, story);
             long fitBefore = count(before, node -> node.votes() && isFit(node));
             long fitAfter = count(after, node -> node.votes() && isFit(node));
             assertTrue(2 * fitBefore <= voters || 2 * fitAfter > chosen.size(), story);
