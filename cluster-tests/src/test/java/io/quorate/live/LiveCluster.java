@@ -46,6 +46,8 @@ public final class LiveCluster implements AutoCloseable {
     private final Map<String, String> settings;
     private final List<String> launcher;
     private final List<Node> nodes = new ArrayList<>();
+    /** 0: the nodes have no zones. */
+    private int zones;
 
     /** One node. Its addresses and directory stay when its process restarts. */
     final class Node {
@@ -75,6 +77,10 @@ public final class LiveCluster implements AutoCloseable {
 
         String clientAddress() {
             return "127.0.0.1:" + clientPort;
+        }
+
+        String zone() {
+            return "zone-" + (id - 1) % zones;
         }
 
         String httpAddress() {
@@ -125,6 +131,9 @@ public final class LiveCluster implements AutoCloseable {
             }
             if (httpPort != 0) {
                 environment.put("QUORATE_HTTP_LISTEN", httpAddress());
+            }
+            if (zones != 0) {
+                environment.put("QUORATE_NODE_ZONE", zone());
             }
             environment.putAll(settings);
             return environment;
@@ -180,6 +189,13 @@ public final class LiveCluster implements AutoCloseable {
     /** Starts a cluster with the given launcher. */
     static LiveCluster start(Path directory, int size, Map<String, String> settings, List<String> launcher) {
         return start(new LiveCluster(directory, settings, launcher), size, false);
+    }
+
+    /** Starts one node in each zone. Further nodes go to the zones in turn. */
+    static LiveCluster startInZones(Path directory, int zones, Map<String, String> settings) {
+        LiveCluster cluster = new LiveCluster(directory, settings, QuorateProcess.usualLauncher());
+        cluster.zones = zones;
+        return start(cluster, zones, false);
     }
 
     static LiveCluster startWithHttp(Path directory, int size) {

@@ -111,6 +111,10 @@ final class NumberedLoad implements AutoCloseable {
         }
     }
 
+    long sent() {
+        return sent.get();
+    }
+
     long acknowledged() {
         return acknowledged.get();
     }
