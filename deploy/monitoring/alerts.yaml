@@ -17,7 +17,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No node of {{ $labels.job }} knows a leader of the registry, so a majority of the nodes is probably missing. Bring them back; if their disks are lost for good, use quorate recover.
+          summary: No node of {{ $labels.job }} knows a leader of the registry, so a majority of its voters is probably missing. Bring them back; if their disks are lost for good, use quorate recover.
           runbook_url: docs/guides/repairs.md#a-lost-majority
           console: /console/
 

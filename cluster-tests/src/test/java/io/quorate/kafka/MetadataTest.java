@@ -232,4 +232,25 @@ class MetadataTest {
                 Errors.LEADER_NOT_AVAILABLE.code(),
                 response.topics().find("missing").errorCode());
     }
+
+    @Test
+    @DisplayName("of three voters that are left of six nodes lists only them, and calls a topic unknown")
+    void minorityWithRegistry() {
+        try (TestCluster large = TestCluster.start(6)) {
+            List<Integer> voters = Await.value("five voters", Duration.ofSeconds(30), () -> Optional.of(
+                            large.client().admin().describeCluster().metadata())
+                    .filter(registry -> registry.voters().size() == 5 && registry.commitIndex() == registry.lastIndex())
+                    .map(registry -> registry.voters()));
+            List<TestNode> left = voters.stream().limit(3).map(large::node).toList();
+
+            large.nodes().stream().filter(node -> !left.contains(node)).forEach(TestNode::kill);
+            TestNode leader = large.registryLeader();
+
+            Await.until("an answer as from a majority", Duration.ofSeconds(30), () -> {
+                MetadataResponseData response = ask(leader, about("missing"));
+                return brokersOf(left).equals(brokersIn(response))
+                        && only(response).errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code();
+            });
+        }
+    }
 }

@@ -13,6 +13,7 @@ import io.quorate.node.api.ClusterView.ReplicaRole;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.config.NodeConfigLoader;
 import io.quorate.node.server.ServerOptions;
 import java.io.IOException;
@@ -342,7 +343,18 @@ public final class TestCluster implements AutoCloseable {
     }
 
     private boolean hasMajority() {
-        return nodes.stream().filter(TestNode::takesPart).count() > nodes.size() / 2;
+        List<TestNode> voters = nodes.size() > MetadataLimits.VOTERS ? registryVoters() : nodes;
+        return voters.stream().filter(TestNode::takesPart).count() > voters.size() / 2;
+    }
+
+    /** As the newest log names them. All nodes vote at first. */
+    private List<TestNode> registryVoters() {
+        return ask(api -> api.view().metadata()).stream()
+                .filter(registry -> !registry.voters().isEmpty())
+                .max(Comparator.comparingLong(ClusterView.GroupView::lastTerm)
+                        .thenComparingLong(ClusterView.GroupView::lastIndex))
+                .map(registry -> registry.voters().stream().map(this::node).toList())
+                .orElse(nodes);
     }
 
     private void checkMajority() {

@@ -16,6 +16,7 @@ import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
 import io.quorate.node.cluster.diagnosis.Health;
 import io.quorate.node.cluster.diagnosis.SingleCopies;
 import io.quorate.node.cluster.diagnosis.ZoneDiagnosis;
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.v1.Clock;
 import io.quorate.v1.DescribeClusterResponse;
 import java.util.ArrayList;
@@ -90,7 +91,7 @@ public final class StatusVerb extends ClientVerb {
         terminal()
                 .println("cluster " + cluster.clusterId() + " · quorate " + cluster.version() + " · metadata "
                         + (metadata.hasLeader() ? "led by node " + metadata.leaderId() : "has no leader")
-                        + ", generation " + metadata.generation() + commit);
+                        + ", generation " + metadata.generation() + votersOf(cluster) + commit);
         terminal().println("");
         chosen.print(terminal(), nodeTable(cluster));
         if (!cluster.partitions().isEmpty()) {
@@ -101,6 +102,14 @@ public final class StatusVerb extends ClientVerb {
         Builds.difference(cluster.nodes()).ifPresent(terminal()::say);
         cluster.describeUpgrade().ifPresent(terminal()::say);
         ClockText.leap(cluster.nodes()).ifPresent(terminal()::say);
+    }
+
+    /** Empty in a small cluster, where all nodes vote. */
+    private static String votersOf(ClusterSnapshot cluster) {
+        List<Integer> voters = cluster.metadata().replicas();
+        return cluster.nodes().size() > MetadataLimits.VOTERS
+                ? voters.stream().map(String::valueOf).collect(Collectors.joining(",", ", voters ", ""))
+                : "";
     }
 
     private static Table nodeTable(ClusterSnapshot cluster) {

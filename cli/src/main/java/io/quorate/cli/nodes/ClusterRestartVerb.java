@@ -60,7 +60,7 @@ public final class ClusterRestartVerb extends MaintenanceVerb {
                     .filter(node -> ClusterCalls.hasJoined(view, node))
                     .toList());
             RestartLease lease = new RestartLease(cluster, resume, leader);
-            new RollingRestart(context, cluster, lease, wait, acceptDowntime).run(commands, leader);
+            new RollingRestart(context, cluster, lease, wait, acceptDowntime).run(commands, view.getMetadata());
         }
         return ExitCode.OK;
     }

@@ -7,6 +7,7 @@ import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.Pause;
 import io.quorate.v1.CheckStopResponse;
 import io.quorate.v1.Finding;
+import io.quorate.v1.Group;
 import io.quorate.v1.Severity;
 import java.io.IOException;
 import java.time.Duration;
@@ -45,14 +46,16 @@ final class RollingRestart {
     }
 
     /** @param commands by node id */
-    void run(Map<Integer, String> commands, int metadataLeader) {
+    void run(Map<Integer, String> commands, Group registry) {
         Patience whole = new Patience(wait);
         int unfinished = lease.drainedNode();
         // The metadata leader comes last, so that its leadership moves only once.
+        // Learners come first, so that the voters have the newest copies in a backup.
         List<Integer> order = commands.keySet().stream()
                 .filter(node -> !lease.done().contains(node))
                 .sorted(Comparator.<Integer, Boolean>comparing(node -> node != unfinished)
-                        .thenComparing(node -> node == metadataLeader))
+                        .thenComparing(registry.getVotersList()::contains)
+                        .thenComparing(node -> node == registry.getLeaderId()))
                 .toList();
         lease.done().forEach(node -> say("node " + node + ": restarted earlier"));
         for (int node : order) {

@@ -70,6 +70,26 @@ class ResizePlanTest {
     }
 
     @Test
+    @DisplayName("waits for a learner's vote in a cluster of five, and only for its first entries in a larger one")
+    void learners() {
+        node(4, NodeStanding.NODE_STANDING_ACTIVE, true);
+        node(5, NodeStanding.NODE_STANDING_ACTIVE, false);
+        view.getNodesBuilder(4).setMember(true);
+        view.getMetadataBuilder().addFollowersBuilder().setNodeId(5).setMatchIndex(9);
+        assertEquals(Optional.of("node 5 takes no part; quorate cluster status says why"), whyNotReached(5));
+
+        node(6, NodeStanding.NODE_STANDING_ACTIVE, true);
+        assertEquals(Optional.empty(), whyNotReached(6));
+
+        view.getMetadataBuilder().getFollowersBuilder(0).setMatchIndex(0);
+        assertEquals(Optional.of("node 5 takes no part; quorate cluster status says why"), whyNotReached(6));
+    }
+
+    private Optional<String> whyNotReached(int count) {
+        return ResizePlan.of(view.build(), count, PEER).whyNotReached(view.build());
+    }
+
+    @Test
     @DisplayName("takes no node for removed that a view from before the removal still has as a member")
     void oldView() {
         DescribeClusterResponse after = view.build();

@@ -2,6 +2,7 @@
 package io.quorate.kafka.topics;
 
 import io.quorate.node.api.Topology;
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.config.HostPort;
 import io.quorate.node.door.Door;
 import io.quorate.node.protocol.port.Protocol;
@@ -95,10 +96,11 @@ public final class Brokers {
         return topology.leaderOf(REGISTRY_GROUP_ID).nodeId() != 0;
     }
 
-    /** Whether this node has no contact with a majority. */
+    /** Whether this node has no contact with a majority. A large cluster can serve with a minority of its nodes. */
     static boolean isCutOff(Topology topology) {
         List<Topology.Member> members = topology.members();
-        return members.stream().filter(Topology.Member::inContact).count() <= members.size() / 2;
+        return members.stream().filter(Topology.Member::inContact).count() <= members.size() / 2
+                && !(members.size() > MetadataLimits.VOTERS && hasRegistryLeader(topology));
     }
 
     private Optional<Broker> broker(int nodeId, String address, String zone) {

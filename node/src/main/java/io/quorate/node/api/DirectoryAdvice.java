@@ -16,8 +16,9 @@ public final class DirectoryAdvice {
     public static final String ITS_DIRECTORY = "its data directory";
 
     /** A sentence for the help of {@code node adopt}. */
-    public static final String INSTEAD_OF_ADOPTING = "If a majority of the nodes still has its own data, move the"
-            + " directory aside instead, start the node, and run quorate node readmit.";
+    public static final String INSTEAD_OF_ADOPTING =
+            "If a majority of the registry's voters still has its own data, move the"
+                    + " directory aside instead, start the node, and run quorate node readmit.";
 
     /** For a group without a majority. Waiting loses nothing, so this comes after the advice to bring nodes back. */
     public static final String AFTER_LOST_MAJORITY =

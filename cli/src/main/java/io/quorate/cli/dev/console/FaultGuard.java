@@ -4,6 +4,7 @@ package io.quorate.cli.dev.console;
 import io.quorate.cli.local.DevState;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.protocol.http.exchange.BrowserGuard;
 import io.quorate.node.protocol.http.exchange.Exchange;
 import io.quorate.node.protocol.http.exchange.NodeCalls;
@@ -45,7 +46,7 @@ final class FaultGuard {
         allowedAt.values().removeIf(time -> now - time > MEMORY.toNanos());
         Optional<String> login = loginOf(exchange);
         boolean known = login.filter(allowedAt::containsKey).isPresent();
-        if (console.tls().isEmpty() || (known && !hasMajority())) {
+        if (console.tls().isEmpty() || (known && mayLackMajority())) {
             task.run();
             return;
         }
@@ -83,12 +84,13 @@ final class FaultGuard {
                 : credentials.filter(shown -> shown.startsWith("Bearer qrt_"));
     }
 
-    private boolean hasMajority() {
+    /** In a large cluster, the nodes that are missing may all be voters of the registry. */
+    private boolean mayLackMajority() {
         List<DevState.Node> nodes = faults.state().nodes();
         long running = nodes.stream()
                 .filter(node -> node.isAlive() && !node.process().isPaused())
                 .count();
-        return running > nodes.size() / 2;
+        return 2 * (nodes.size() - running) >= Math.min(nodes.size(), MetadataLimits.VOTERS);
     }
 
     /** CheckAccess would decide this too, but a node does not answer it without a majority. */

@@ -98,7 +98,11 @@ final class Diagnosis {
                     Severity.WARNING,
                     "the registry of topics has no leader: topics cannot be created, altered or deleted",
                     List.of(registry.live().size() + " of "
-                            + registry.replicas().size() + " nodes can take part"),
+                            + registry.replicas().size()
+                            + (registry.replicas().size()
+                                            < evidence.cluster().nodes().size()
+                                    ? " voters"
+                                    : " nodes") + " can take part"),
                     "");
         }
     }

@@ -9,10 +9,10 @@ import java.util.Optional;
 /** How far a node can trust its copy of the users and rights. Only a current node serves clients. */
 enum Certainty {
     NOT_ADMITTED("it is not admitted to the cluster yet; its log says why"),
-    NOT_CONFIRMED("it has not learnt the users and rights since its start; that needs a majority of the nodes"),
+    NOT_CONFIRMED("it has not learnt the users and rights since its start; that needs a majority of the voters"),
     AWAITS_ADMINISTRATOR(
             "the first administrator does not exist yet; that needs all nodes, with a release that has users"),
-    STALE("it cannot confirm that its users and rights are current; that needs a majority of the nodes"),
+    STALE("it cannot confirm that its users and rights are current; that needs a majority of the voters"),
     CURRENT("");
 
     private static final long RETRY_MILLIS = 100;

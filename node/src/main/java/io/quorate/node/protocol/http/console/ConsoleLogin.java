@@ -151,7 +151,7 @@ public final class ConsoleLogin implements Extension {
 
         void makeRoomAndCreate() {
             exchange.onEnd(
-                    exchange.schedule(TOKEN_WAIT, () -> doWithout("a majority of the nodes does not answer"))::cancel);
+                    exchange.schedule(TOKEN_WAIT, () -> doWithout("a majority of the voters does not answer"))::cancel);
             calls.ask(
                     SecurityServiceGrpc.getListTokensMethod(),
                     ListTokensRequest.newBuilder().setUser(user).build(),
