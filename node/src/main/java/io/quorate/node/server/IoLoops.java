@@ -34,19 +34,20 @@ final class IoLoops implements NetworkThread {
 
     /**
      * @param prefix the names of the threads, without their numbers
+     * @param stallNanos see {@link #STALL_NANOS}
      * @param onUncaught receives exceptions from tasks
      */
-    IoLoops(String prefix, int count, NettyEventLoop deciding, Consumer<Throwable> onUncaught) {
+    IoLoops(String prefix, int count, long stallNanos, NettyEventLoop deciding, Consumer<Throwable> onUncaught) {
         this.deciding = deciding;
         this.memory = new SocketMemory(count);
         this.group = new NettyEventLoop.Loops(count, ServerThreads.forLoops(prefix));
         SingleThreadEventLoop decider = (SingleThreadEventLoop) deciding.group().next();
-        Crossing.Limits input = new Crossing.Limits(MAX_WAITING_BYTES / count, STALL_NANOS);
+        Crossing.Limits input = new Crossing.Limits(MAX_WAITING_BYTES / count, stallNanos);
         for (EventExecutor executor : group) {
             SingleThreadEventLoop own = (SingleThreadEventLoop) executor;
             Crossing in = new Crossing(own, decider, input, onUncaught);
             // A loop with quiet connections must notice a stall too.
-            own.scheduleWithFixedDelay(() -> in.add(() -> {}), STALL_NANOS, STALL_NANOS, TimeUnit.NANOSECONDS);
+            own.scheduleWithFixedDelay(() -> in.add(() -> {}), stallNanos, stallNanos, TimeUnit.NANOSECONDS);
             loops.add(new Member(own, in, new Crossing(decider, own, Crossing.Limits.NONE, onUncaught)));
         }
     }

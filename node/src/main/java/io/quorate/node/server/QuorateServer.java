@@ -117,7 +117,7 @@ public final class QuorateServer implements AutoCloseable {
         this.loop = new NettyEventLoop(threads + "loop", this::fail);
         this.ioLoops = options.ioLoops() == 0
                 ? Optional.empty()
-                : Optional.of(new IoLoops(threads + "io-", options.ioLoops(), loop, this::fail));
+                : Optional.of(new IoLoops(threads + "io-", options.ioLoops(), IoLoops.STALL_NANOS, loop, this::fail));
         this.network = ioLoops.isPresent() ? ioLoops.get() : loop;
         this.workers = Workers.named(threads, options.ioLoops(), this::fail);
         this.entrances = new Entrances(options, tls, loop, ServerThreads.forWork(threads + "tls", this::fail));

@@ -38,7 +38,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -47,23 +46,25 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class IoLoopsTest {
     private static final int MIB = 1 << 20;
+    private static final Duration NO_STALL = Duration.ofHours(1);
 
     private final List<Throwable> fatal = new CopyOnWriteArrayList<>();
     private final NettyEventLoop loop = new NettyEventLoop("deciding", fatal::add);
-    private final IoLoops io = new IoLoops("port-io-", 4, loop, fatal::add);
     private final Sessions sessions = new Sessions();
     private final CompletableFuture<Void> released = new CompletableFuture<>();
-    private final List<Thread> threads = IntStream.range(0, 4)
-            .mapToObj(number -> CompletableFuture.supplyAsync(
-                            Thread::currentThread,
-                            io.ioLoop(number).orElseThrow().group())
-                    .join())
-            .toList();
+    private IoLoops io;
+    private List<Thread> threads;
     private Server server;
     private ManagedChannel channel;
 
-    @BeforeEach
-    void start() throws IOException {
+    private void start(Duration stall) throws IOException {
+        io = new IoLoops("port-io-", 4, stall.toNanos(), loop, fatal::add);
+        threads = IntStream.range(0, 4)
+                .mapToObj(number -> CompletableFuture.supplyAsync(
+                                Thread::currentThread,
+                                io.ioLoop(number).orElseThrow().group())
+                        .join())
+                .toList();
         NettyServerBuilder builder = GrpcServers.forClients(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 InsecureServerCredentials.create(),
@@ -87,7 +88,8 @@ class IoLoopsTest {
 
     @Test
     @DisplayName("gives the service only the requests that it asks for: at once, in order, and on the deciding loop")
-    void demand() {
+    void demand() throws IOException {
+        start(NO_STALL);
         var client = send(3, 10);
         client.onCompleted();
         awaitArrival();
@@ -100,7 +102,8 @@ class IoLoopsTest {
 
     @Test
     @DisplayName("serves no request of a call after its cancellation")
-    void cancelled() {
+    void cancelled() throws IOException {
+        start(NO_STALL);
         var client = send(3, 10);
         awaitArrival();
 
@@ -112,7 +115,8 @@ class IoLoopsTest {
 
     @Test
     @DisplayName("holds back a client whose service takes nothing, and then delivers all")
-    void backPressure() {
+    void backPressure() throws IOException {
+        start(NO_STALL);
         var client = send(24, MIB);
         awaitArrival();
         assertFalse(client.isReady());
@@ -125,29 +129,32 @@ class IoLoopsTest {
 
     @Test
     @DisplayName("ends no writer as unfinished because the deciding loop pauses")
-    void pause() {
+    void pause() throws IOException {
+        start(NO_STALL);
         sessions.takesEach = true;
-        var clients = Stream.generate(() -> send(0, 0)).limit(4).toList();
+        // The requests that are parsed ahead for three calls do not fill the queue by themselves.
+        var clients = Stream.generate(() -> send(0, 0)).limit(3).toList();
         awaitArrival();
 
         loop.execute(released::join);
-        for (int id = 0; id < 100; id++) {
+        for (int id = 0; id < 120; id++) {
             AppendSessionRequest request = batch(id, 64 << 10);
             clients.forEach(client -> client.onNext(request));
         }
         Await.until(
                 "an I/O loop that waits",
                 () -> threads.stream().anyMatch(IoLoopsTest::waits)
-                        || io.memory().heldBytes() > 16 * MIB);
+                        || clients.stream().allMatch(client -> client.isReady()));
         released.complete(null);
 
-        Await.until("all requests", () -> sessions.events.size() == 400 || sessions.events.contains("cancelled"));
+        Await.until("all requests", () -> sessions.events.size() == 360 || sessions.events.contains("cancelled"));
         assertFalse(sessions.events.contains("cancelled"));
     }
 
     @Test
     @DisplayName("stops serving its sockets, quiet ones too, while the deciding loop hangs, and goes on afterwards")
-    void stalled() {
+    void stalled() throws IOException {
+        start(Duration.ofMillis(100));
         var client = send(0, 0);
         awaitArrival();
         request(Integer.MAX_VALUE);
@@ -162,7 +169,8 @@ class IoLoopsTest {
 
     @Test
     @DisplayName("verifies batches on an I/O loop, and vouches for no damaged one")
-    void checksums() {
+    void checksums() throws IOException {
+        start(NO_STALL);
         RecordBatchBuilder records = new RecordBatchBuilder(200);
         records.append(0, null, new byte[100], List.of());
         byte[] intact = records.build(0, 0, 0);
@@ -182,7 +190,8 @@ class IoLoopsTest {
 
     @Test
     @DisplayName("is the default from four processors on")
-    void defaults() {
+    void defaults() throws IOException {
+        start(NO_STALL);
         assertEquals(
                 List.of(0, 0, 2, 4, 8, 8),
                 IntStream.of(1, 3, 4, 9, 16, 128)
