@@ -9,6 +9,7 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import io.quorate.node.protocol.rpc.IoLoop;
 import io.quorate.node.protocol.rpc.NetworkThread;
 import io.quorate.node.protocol.rpc.SocketMemory;
+import io.quorate.raft.log.NodeId;
 import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,6 +71,11 @@ final class IoLoops implements NetworkThread {
     @Override
     public Optional<IoLoop> ioLoop(int number) {
         return Optional.of(loops.get(Math.floorMod(number, loops.size())));
+    }
+
+    @Override
+    public Optional<IoLoop> ioLoopForEntriesTo(NodeId peer) {
+        return ioLoop(group.choice.forEntriesTo(peer));
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import io.grpc.netty.shaded.io.netty.util.concurrent.Future;
 import io.quorate.node.protocol.rpc.NetworkThread;
 import io.quorate.node.protocol.rpc.SocketMemory;
@@ -20,6 +21,8 @@ import io.quorate.node.seam.Clock;
 import io.quorate.node.seam.EventLoop;
 import java.net.SocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -141,9 +144,13 @@ public final class NettyEventLoop implements EventLoop, NetworkThread {
     /** A group of loops that remembers its accepted connections, because gRPC reveals only their addresses. */
     static final class Loops extends MultiThreadIoEventLoopGroup {
         private final Map<Ends, Channel> accepted = new ConcurrentHashMap<>();
+        private final List<EventExecutor> members = new ArrayList<>();
+        final LoopChoice choice;
 
         Loops(int count, ThreadFactory threads) {
             super(count, threads, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+            forEach(members::add);
+            choice = new LoopChoice(count);
         }
 
         Optional<Channel> accepted(SocketAddress local, SocketAddress remote) {
@@ -152,12 +159,18 @@ public final class NettyEventLoop implements EventLoop, NetworkThread {
 
         @Override
         public ChannelFuture register(Channel channel) {
-            if (channel.parent() != null) {
-                Ends ends = new Ends(channel.localAddress(), channel.remoteAddress());
-                accepted.put(ends, channel);
-                channel.closeFuture().addListener(closed -> accepted.remove(ends, channel));
+            Channel port = channel.parent();
+            if (port == null) {
+                return super.register(channel);
             }
-            return super.register(channel);
+            Ends ends = new Ends(channel.localAddress(), channel.remoteAddress());
+            int loop = choice.opened(port);
+            accepted.put(ends, channel);
+            channel.closeFuture().addListener(closed -> {
+                accepted.remove(ends, channel);
+                choice.closed(port, loop);
+            });
+            return ((EventLoopGroup) members.get(loop)).register(channel);
         }
     }
 

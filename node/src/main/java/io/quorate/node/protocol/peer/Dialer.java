@@ -54,9 +54,9 @@ final class Dialer {
      */
     record Line(ManagedChannel channel, Executor socket) {}
 
-    /** The lanes for entries carry nearly all bytes, so those of consecutive peers get different loops. */
     Line forPeer(NodeId peer, PeerLane lane, String address) {
-        Optional<IoLoop> io = network.ioLoop(peer.value() + (lane == PeerLane.REPLICATE ? 1 : 0));
+        Optional<IoLoop> io =
+                lane == PeerLane.REPLICATE ? network.ioLoopForEntriesTo(peer) : network.ioLoop(peer.value());
         return new Line(
                 open(channelTo(peer, address, io).withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BYTES)),
                 io.<Executor>map(own -> own::toSocket).orElse(Runnable::run));

@@ -4,6 +4,7 @@ package io.quorate.node.protocol.rpc;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
+import io.quorate.raft.log.NodeId;
 import java.net.SocketAddress;
 import java.util.Optional;
 
@@ -19,6 +20,11 @@ public interface NetworkThread {
 
     /** An I/O loop, and for the next number the next one; empty if the deciding loop owns the sockets. */
     default Optional<IoLoop> ioLoop(int number) {
+        return Optional.empty();
+    }
+
+    /** The I/O loop for the lane that takes entries to a peer; empty if the deciding loop owns the sockets. */
+    default Optional<IoLoop> ioLoopForEntriesTo(NodeId peer) {
         return Optional.empty();
     }
 
