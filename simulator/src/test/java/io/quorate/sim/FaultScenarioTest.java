@@ -21,9 +21,13 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -41,8 +45,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FaultScenarioTest {
     private static final int SEEDS = Integer.getInteger("scenario.seeds", 3);
     private static final int FAULTY_MILLIS = 4_000;
-    /** From about this time on, the topics exist and the clients are busy. */
+    /** From this time on, a topic exists and its clients are busy. */
     private static final int BUSY_MILLIS = 1_000;
+
+    private static final Pattern PARTITION_IS_LED = Pattern.compile("(\\d+)\\.\\d+ +g[1-9]\\d* BecameLeader");
+    private static final Map<Long, Boolean> IS_BUSY_IN_TIME = new ConcurrentHashMap<>();
 
     private final List<Fault> script = new ArrayList<>();
     private final Sightings sightings = new Sightings();
@@ -51,8 +58,25 @@ class FaultScenarioTest {
     private static long[] seeds(int nodes, int count) {
         return LongStream.iterate(1, seed -> seed + 1)
                 .filter(seed -> optionsOf(seed).nodes() == nodes)
+                .filter(seed -> IS_BUSY_IN_TIME.computeIfAbsent(seed, FaultScenarioTest::isBusyInTime))
                 .limit(count)
                 .toArray();
+    }
+
+    /** Most clusters get their first topic later, and a script would meet no record. */
+    private static boolean isBusyInTime(long seed) {
+        Timeline timeline = new Timeline(true);
+        Simulation.run(scenario(seed, BUSY_MILLIS, List.of()), timeline);
+        Matcher first = PARTITION_IS_LED.matcher(timeline.render(optionsOf(seed).nodes(), Integer.MAX_VALUE));
+        return first.find() && Integer.parseInt(first.group(1)) < BUSY_MILLIS;
+    }
+
+    private static Scenario scenario(long seed, int faultyMillis, List<Fault> faults) {
+        return new Scenario(
+                seed,
+                Set.of(Reduction.NO_TOPIC_CHURN, Reduction.NO_NODE_CHURN, Reduction.NO_RACES),
+                OptionalInt.of(faultyMillis),
+                Optional.of(faults));
     }
 
     private static SimulationOptions optionsOf(long seed) {
@@ -67,12 +91,8 @@ class FaultScenarioTest {
     private void runOn(int nodes) {
         script.sort(Comparator.comparingLong(Fault::atNanos));
         for (long seed : seeds(nodes, SEEDS)) {
-            Scenario scenario = new Scenario(
-                    seed,
-                    Set.of(Reduction.NO_TOPIC_CHURN, Reduction.NO_NODE_CHURN, Reduction.NO_RACES),
-                    OptionalInt.of(FAULTY_MILLIS),
-                    Optional.of(script));
-            sightings.add(Simulation.run(scenario, new Timeline(false)).sightings());
+            sightings.add(Simulation.run(scenario(seed, FAULTY_MILLIS, script), new Timeline(false))
+                    .sightings());
         }
     }
 
