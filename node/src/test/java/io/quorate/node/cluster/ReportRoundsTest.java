@@ -12,6 +12,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.inspection.Visibility;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.message.AppendRequest;
 import io.quorate.v1.ClusterStatus;
 import io.quorate.v1.GetGroupLagResponse;
 import io.quorate.v1.GetNodeConfigResponse;
@@ -103,6 +104,57 @@ class ReportRoundsTest {
                 nodes.<GetNodeConfigResponse>ask(answer -> nodes.inspector.config(3, answer))
                         .refusal()
                         .reason());
+    }
+
+    /** Creates a topic of which node 1 does not hear. Answers of {@code mute} are lost too. */
+    private static void createBehindFirst(InspectedCluster nodes, int mute) {
+        VirtualCluster cluster = nodes.cluster;
+        cluster.network().drop((from, message) -> from.value() == 1 && message instanceof PeerMessage.ForGroup);
+        cluster.await("another leader", () -> cluster.metadataLeader() != cluster.node(1));
+        int[] receiver = {0};
+        cluster.network().speak((from, to, message) -> {
+            receiver[0] = to.value();
+            return message;
+        });
+        cluster.network()
+                .drop((from, message) -> message instanceof PeerMessage.ForGroup raft
+                        ? receiver[0] == 1 && raft.message() instanceof AppendRequest
+                        : from.value() == mute && message instanceof PeerMessage.Answer);
+        cluster.run(100);
+        cluster.create("wide", 300, 1, 0).value();
+        cluster.run(100);
+    }
+
+    @Test
+    @DisplayName("gets the topics from only one of the peers that know more")
+    void topicsOfOnePeer() {
+        InspectedCluster nodes = new InspectedCluster();
+        createBehindFirst(nodes, 0);
+        List<Integer> sizes = new ArrayList<>();
+        nodes.cluster.network().tap((from, message) -> {
+            if (message instanceof PeerMessage.Answer answer) {
+                sizes.add(answer.body().size());
+            }
+        });
+
+        ClusterStatus status = nodes.ask(nodes.inspector::status).value();
+
+        assertEquals(300, status.getPartitions().getTotal());
+        assertEquals(1, sizes.stream().filter(bytes -> bytes > 2_000).count(), sizes::toString);
+    }
+
+    @Test
+    @DisplayName("keeps the report of a peer whose topics are too large, and says that its own may be outdated")
+    void topicsTooLarge() {
+        InspectedCluster nodes = new InspectedCluster("v".repeat((4 << 20) - 2_000));
+        createBehindFirst(nodes, 2);
+
+        ClusterStatus status = nodes.ask(nodes.inspector::status).value();
+
+        assertTrue(status.getNodes(2).hasDisk());
+        assertEquals(List.of(3), status.getCoverage().getOversizedNodeIdsList());
+        assertTrue(
+                status.getSentence().endsWith("may be outdated: ask node 3, which knows more"), status.getSentence());
     }
 
     @Test

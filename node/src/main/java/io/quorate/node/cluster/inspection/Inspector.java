@@ -129,11 +129,12 @@ public final class Inspector {
     }
 
     private void makeStatus(Consumer<Result<Status>> answer) {
-        rounds.askAll(ReportRequest.newBuilder().setTroubles(true).setLoadSeconds(STATUS_LOAD_SECONDS), round -> {
-            Map<Integer, Long> ages = rounds.reportAges();
-            rounds.workOnTopics(
-                    round, () -> new Status(round, StatusReport.of(round, tallies.of(round), ages)), answer);
-        });
+        rounds.askAllWithTopics(
+                ReportRequest.newBuilder().setTroubles(true).setLoadSeconds(STATUS_LOAD_SECONDS), round -> {
+                    Map<Integer, Long> ages = rounds.reportAges();
+                    rounds.workOnTopics(
+                            round, () -> new Status(round, StatusReport.of(round, tallies.of(round), ages)), answer);
+                });
     }
 
     public void explainCluster(Consumer<Result<ExplainResponse>> answer) {
@@ -202,7 +203,7 @@ public final class Inspector {
     }
 
     private void makeSummaries(Consumer<Result<Summaries>> answer) {
-        rounds.askAll(
+        rounds.askAllWithTopics(
                 ReportRequest.newBuilder().setTroubles(true).setSizes(true),
                 round -> rounds.workOnTopics(
                         round, () -> new Summaries(round, tallies.of(round), PartitionRow.logsIn(round)), answer));

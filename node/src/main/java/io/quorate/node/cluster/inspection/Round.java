@@ -6,8 +6,10 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.v1.Coverage;
 import io.quorate.v1.DescribeClusterResponse;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -38,6 +40,42 @@ record Round(
         return views;
     }
 
+    /** Returns the peer that knows most about topics and leaders; this node if no peer knows more than it does now. */
+    int bestInformed(long ownRegistryIndex) {
+        Comparator<NodeReport> knowledge = Comparator.comparingLong(
+                        (NodeReport report) -> Math.max(ownRegistryIndex, report.getRegistryIndex()))
+                .thenComparingInt(NodeReport::getFurtherNodesHeard);
+        return reports.values().stream()
+                .filter(report -> report.getView().getNodeId() != self)
+                .filter(report -> knowledge.compare(report, NodeReport.getDefaultInstance()) > 0)
+                .max(knowledge)
+                .map(report -> report.getView().getNodeId())
+                .orElse(self);
+    }
+
+    /** A node that has not sent its topics keeps its report, but also counts as silent or oversized. */
+    Round withTopicsOf(Round second) {
+        SortedMap<Integer, NodeReport> merged = new TreeMap<>(reports);
+        second.reports.forEach((node, topics) -> merged.computeIfPresent(node, (same, first) -> first.toBuilder()
+                .setView(first.getView().toBuilder()
+                        .addAllTopics(topics.getView().getTopicsList()))
+                .build()));
+        SortedMap<Integer, Refusal> tooLarge = new TreeMap<>(oversized);
+        tooLarge.putAll(second.oversized);
+        List<Integer> late = Stream.concat(silent.stream(), second.silent.stream())
+                .distinct()
+                .sorted()
+                .toList();
+        return new Round(self, merged, late, older, tooLarge, unasked, admitted && second.admitted, askedMillis);
+    }
+
+    /** The peer that knows more than this node, if its topics are missing. */
+    Optional<Integer> withoutTopics() {
+        return Stream.concat(silent.stream(), oversized.keySet().stream())
+                .filter(node -> reports.containsKey(node))
+                .findFirst();
+    }
+
     ClusterSnapshot snapshot() {
         return ClusterSnapshot.of(views().values(), unasked);
     }
@@ -45,6 +83,7 @@ record Round(
     /** The nodes that take part in the cluster, but of whose disks and replicas the round knows nothing. */
     List<Integer> unreported() {
         return Stream.concat(older.stream(), oversized.keySet().stream())
+                .filter(node -> !reports.containsKey(node))
                 .sorted()
                 .toList();
     }

@@ -118,10 +118,24 @@ final class Rounds {
         ask(node -> true, request, then);
     }
 
+    /**
+     * Like {@link #askAll}, and then adds the topics of this node. If the reports of troubles show that peers know more,
+     * it also adds the topics of one of them. Those of every peer would not fit into the memory.
+     */
+    void askAllWithTopics(ReportRequest.Builder request, Consumer<Round> then) {
+        askAll(request, round -> {
+            int peer = round.bestInformed(registryIndex());
+            ask(
+                    node -> node == round.self() || node == peer,
+                    ReportRequest.newBuilder().setTopics(true),
+                    topics -> then.accept(round.withTopicsOf(topics)));
+        });
+    }
+
     /** A node that is not chosen is neither asked nor silent. This node always gives at least its view. */
     void ask(IntPredicate chosen, ReportRequest.Builder request, Consumer<Round> then) {
         Optional<Sources> node = reporter.sources();
-        node.ifPresent(parts -> request.setRegistryIndex(parts.registryIndex()).addAllUnheardNodeIds(parts.unheard()));
+        node.ifPresent(parts -> request.addAllUnheardNodeIds(parts.unheard()));
         new Asking(node, then).start(chosen, request.build());
     }
 
@@ -197,10 +211,7 @@ final class Rounds {
                                 0,
                                 answer -> loop.run(() -> onAnswer(peer, answer)));
             }
-            // With the index 0, this node knows more than its asker, and adds its topics.
-            ReportRequest own = chosen.test(self)
-                    ? request.toBuilder().setRegistryIndex(0).build()
-                    : ReportRequest.getDefaultInstance();
+            ReportRequest own = chosen.test(self) ? request : ReportRequest.getDefaultInstance();
             reporter.report(view, own, report -> onAnswer(self, new Result.Ok<>(report)));
         }
 

@@ -65,9 +65,11 @@ final class StatusReport {
                     .forEach(peer -> status.addLinks(link(node.id(), peer.id())));
         }
         tally.zones.ifPresent(this::addZones);
+        Optional<String> doubt = round.withoutTopics()
+                .map(peer -> "; the topics and leaders may be outdated: ask node " + peer + ", which knows more");
         return status.setClusterId(cluster.clusterId())
                 .setHealth(io.quorate.v1.Health.valueOf("HEALTH_" + health.level()))
-                .setSentence(health.sentence())
+                .setSentence(health.sentence() + doubt.orElse(""))
                 .addAllFindings(findings(diagnosis))
                 .setMetadataLeaderId(cluster.metadata().leaderId())
                 .setMetadataGeneration(cluster.metadata().generation())
@@ -75,6 +77,7 @@ final class StatusReport {
                 .setTopics(tally.userTopics)
                 .setPartitions(tally.counts)
                 .setAnyNodeMayFail(health.level() != Health.Level.UNAVAILABLE
+                        && doubt.isEmpty()
                         && cluster.nodes().stream().allMatch(this::isKnown)
                         && status.getNodesList().stream().allMatch(node -> node.getNeededBy() == 0))
                 .setFigures(Loads.of(round.reports().values()))

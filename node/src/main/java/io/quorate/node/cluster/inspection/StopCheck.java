@@ -66,8 +66,8 @@ final class StopCheck {
         // An old copy of the registry might lack the drain of another node.
         rounds.currentRegistry(current -> current.orRefuse(
                 answer,
-                registry -> rounds.askAll(
-                        ReportRequest.newBuilder().setTroubles(true).setMajorities(true),
+                registry -> rounds.askAllWithTopics(
+                        ReportRequest.newBuilder().setMajorities(true),
                         round -> new StopCheck(round, request, registry.maintenance()).answer(rounds, answer))));
     }
 

@@ -18,6 +18,7 @@ import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.group.ReplicaObserver.GroupGauge;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.GuardedLoop;
+import io.quorate.raft.log.NodeId;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.DescribeGroupResponse;
 import io.quorate.v1.ListGenerationsRequest;
@@ -134,8 +135,13 @@ public final class Reporter {
         List<Consumer<Runnable>> steps(ReportRequest request, NodeReport.Builder report) {
             List<Consumer<Runnable>> steps = new ArrayList<>();
             if (request.getTroubles()) {
-                report.setLastEventSequence(node.recorder().lastSequence());
-                steps.add(next -> addTroubles(request, report.getViewBuilder(), next));
+                steps.add(next -> addTroubles(request, report, next));
+            }
+            if (request.getTopics()) {
+                steps.add(next -> census.topics(topics -> {
+                    report.getViewBuilder().addAllTopics(topics);
+                    next.run();
+                }));
             }
             if (request.getLoadSeconds() != 0) {
                 steps.add(next -> addLoad(request.getLoadSeconds(), report, next));
@@ -165,19 +171,15 @@ public final class Reporter {
             return steps;
         }
 
-        private void addTroubles(ReportRequest request, DescribeClusterResponse.Builder view, Runnable next) {
-            boolean knowsMore = node.registryIndex() > request.getRegistryIndex()
-                    || !node.unheard().containsAll(request.getUnheardNodeIdsList());
+        private void addTroubles(ReportRequest request, NodeReport.Builder report, Runnable next) {
+            List<Integer> further = new ArrayList<>(request.getUnheardNodeIdsList());
+            further.removeIf(id -> !node.peers().takesPart(new NodeId(id)));
+            report.setLastEventSequence(node.recorder().lastSequence())
+                    .setRegistryIndex(node.registryIndex())
+                    .setFurtherNodesHeard(further.size());
             census.roles(roles -> {
-                view.addAllLocalGroups(roles.troubled());
-                if (knowsMore) {
-                    census.topics(topics -> {
-                        view.addAllTopics(topics);
-                        next.run();
-                    });
-                } else {
-                    next.run();
-                }
+                report.getViewBuilder().addAllLocalGroups(roles.troubled());
+                next.run();
             });
         }
 
