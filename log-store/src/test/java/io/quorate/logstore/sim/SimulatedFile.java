@@ -3,7 +3,6 @@ package io.quorate.logstore.sim;
 
 import io.quorate.raft.Prng;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -19,17 +18,13 @@ final class SimulatedFile {
     /** The unit in which bytes are cached or become unreadable. */
     static final int BLOCK_BYTES = 4096;
 
-    private byte[] seen = new byte[SECTOR_BYTES];
+    private SparseBytes seen = new SparseBytes();
     private int seenSize;
-    private byte[] durable = new byte[0];
+    private SparseBytes durable = new SparseBytes();
     private int durableSize;
     private final BitSet unforced = new BitSet();
     /** Sectors that a failed force has dropped. The system still sees them, but they are not on the medium. */
     private final BitSet lost = new BitSet();
-    /** Whether another file shares the array. It is then copied before a change. */
-    private boolean seenShared;
-
-    private boolean durableShared;
 
     /**
      * The original values of rotten bytes, by position. There is one map for {@code seen} and one for {@code durable}.
@@ -112,9 +107,7 @@ final class SimulatedFile {
 
     int read(ByteBuffer target, long position) {
         int count = (int) Math.max(0, Math.min(target.remaining(), seenSize - position));
-        if (count > 0) {
-            target.put(seen, (int) position, count);
-        }
+        seen.read(target, (int) position, count);
         return count;
     }
 
@@ -129,7 +122,7 @@ final class SimulatedFile {
             for (int at = Math.max(from, sector * SECTOR_BYTES);
                     at < Math.min(from + count, (sector + 1) * SECTOR_BYTES);
                     at++) {
-                target.put(start + at - from, at < durable.length ? durable[at] : 0);
+                target.put(start + at - from, durable.get(at));
             }
         }
         return count;
@@ -141,24 +134,19 @@ final class SimulatedFile {
         }
         int from = (int) position;
         int end = Math.addExact(from, count);
-        if (end > seen.length) {
-            seen = Arrays.copyOf(seen, Math.max(roundUp(end), seen.length * 2));
-            seenShared = false;
-        }
-        ownSeen();
         int dirtyFrom = Math.min(from, seenSize);
         SortedMap<Integer, Byte> overwritten = seenRot.subMap(from, end);
         byte[] rotten = new byte[overwritten.size()];
         int next = 0;
         for (int at : overwritten.keySet()) {
-            rotten[next++] = seen[at];
+            rotten[next++] = seen.get(at);
         }
-        source.get(seen, from, count);
+        seen.write(source, from, count);
         // A sector is repaired if any of its rotten bytes changes. Writing the same bytes back repairs nothing.
         BitSet mended = new BitSet();
         next = 0;
         for (int at : overwritten.keySet()) {
-            if (seen[at] != rotten[next++]) {
+            if (seen.get(at) != rotten[next++]) {
                 mended.set(at / SECTOR_BYTES);
             }
         }
@@ -174,8 +162,7 @@ final class SimulatedFile {
             return;
         }
         int to = (int) size;
-        ownSeen();
-        Arrays.fill(seen, to, seenSize, (byte) 0);
+        seen.clearFrom(to);
         seenRot.tailMap(to).clear();
         spoilt.tailSet((to + BLOCK_BYTES - 1) / BLOCK_BYTES).clear();
         unforced.set(to / SECTOR_BYTES, (seenSize + SECTOR_BYTES - 1) / SECTOR_BYTES);
@@ -202,10 +189,9 @@ final class SimulatedFile {
         } else if (policy.keepsBytes()) {
             force();
         }
-        seen = durable.length == 0 ? new byte[SECTOR_BYTES] : durable.clone();
+        seen = durable.copy();
         seenRot.clear();
         seenRot.putAll(durableRot);
-        seenShared = false;
         seenSize = durableSize;
         unforced.clear();
         lost.clear();
@@ -249,44 +235,28 @@ final class SimulatedFile {
 
     private void keepSectors(BitSet sectors) {
         durableVersion++;
-        if (durable.length < seen.length) {
-            durable = Arrays.copyOf(durable, seen.length);
-            durableShared = false;
-        }
-        ownDurable();
         for (int sector = sectors.nextSetBit(0); sector >= 0; ) {
             int end = sectors.nextClearBit(sector);
             int from = sector * SECTOR_BYTES;
-            int to = Math.min(end * SECTOR_BYTES, seen.length);
-            if (from < to) {
-                System.arraycopy(seen, from, durable, from, to - from);
-                durableRot.subMap(from, to).clear();
-                durableRot.putAll(seenRot.subMap(from, to));
-            }
+            int to = end * SECTOR_BYTES;
+            durable.takeSectors(seen, sector, end);
+            durableRot.subMap(from, to).clear();
+            durableRot.putAll(seenRot.subMap(from, to));
             sector = sectors.nextSetBit(end);
         }
     }
 
     /** Zeroes the bytes beyond the new end, so that they do not reappear if the file grows. */
     private void setDurableSize(int size) {
-        if (durable.length < size) {
-            durable = Arrays.copyOf(durable, roundUp(size));
-            durableShared = false;
-        }
-        if (size < durable.length) {
-            ownDurable();
-            Arrays.fill(durable, size, durable.length, (byte) 0);
-            durableRot.tailMap(size).clear();
-        }
+        durable.clearFrom(size);
+        durableRot.tailMap(size).clear();
         durableSize = size;
     }
 
-    private static int roundUp(int bytes) {
-        return (bytes + SECTOR_BYTES - 1) / SECTOR_BYTES * SECTOR_BYTES;
-    }
-
     byte[] contents() {
-        return Arrays.copyOf(seen, seenSize);
+        ByteBuffer all = ByteBuffer.allocate(seenSize);
+        seen.read(all, 0, seenSize);
+        return all.array();
     }
 
     /** Changes one byte on the medium. Returns false if the byte does not exist or is not forced. */
@@ -294,12 +264,10 @@ final class SimulatedFile {
         if (position >= Math.min(seenSize, durableSize) || unforced.get(position / SECTOR_BYTES)) {
             return false;
         }
-        ownSeen();
-        ownDurable();
-        seenRot.putIfAbsent(position, seen[position]);
-        durableRot.putIfAbsent(position, durable[position]);
-        seen[position] ^= (byte) mask;
-        durable[position] ^= (byte) mask;
+        seenRot.putIfAbsent(position, seen.get(position));
+        durableRot.putIfAbsent(position, durable.get(position));
+        seen.set(position, (byte) (seen.get(position) ^ mask));
+        durable.set(position, (byte) (durable.get(position) ^ mask));
         return true;
     }
 
@@ -323,7 +291,7 @@ final class SimulatedFile {
         return !seenRot.isEmpty() || !durableRot.isEmpty() || !spoilt.isEmpty();
     }
 
-    /** Returns a separate file with the forced bytes, without rot. It shares the array unless there is rot. */
+    /** Returns a separate file with the forced bytes, without rot. */
     SimulatedFile forcedCopy() {
         return forcedCopy(false);
     }
@@ -331,46 +299,23 @@ final class SimulatedFile {
     /** Like {@link #forcedCopy()}, but can keep the rot. */
     SimulatedFile forcedCopy(boolean withRot) {
         SimulatedFile copy = new SimulatedFile(birth);
-        if (!withRot && !durableRot.isEmpty()) {
-            copy.replace(Arrays.copyOf(durable, durableSize));
-            durableRot.forEach((position, was) -> {
-                copy.seen[position] = was;
-                copy.durable[position] = was;
-            });
-            return copy;
+        copy.durable = durable.copy();
+        if (!withRot) {
+            durableRot.forEach(copy.durable::set);
         }
-        copy.seen = durable;
-        copy.seenSize = durableSize;
-        copy.durable = durable;
         copy.durableSize = durableSize;
-        copy.seenShared = true;
-        copy.durableShared = true;
-        durableShared = true;
+        copy.seen = copy.durable.copy();
+        copy.seenSize = durableSize;
         return copy;
-    }
-
-    private void ownSeen() {
-        if (seenShared) {
-            seen = seen.clone();
-            seenShared = false;
-        }
-    }
-
-    private void ownDurable() {
-        if (durableShared) {
-            durable = durable.clone();
-            durableShared = false;
-        }
     }
 
     /** Replaces the contents at once, both in memory and on the medium. */
     void replace(byte[] contents) {
-        seen = Arrays.copyOf(contents, Math.max(SECTOR_BYTES, roundUp(contents.length)));
+        seen = new SparseBytes();
+        seen.write(ByteBuffer.wrap(contents), 0, contents.length);
         seenSize = contents.length;
-        durable = seen.clone();
+        durable = seen.copy();
         durableSize = contents.length;
-        seenShared = false;
-        durableShared = false;
         lost.clear();
         unforced.clear();
         seenRot.clear();

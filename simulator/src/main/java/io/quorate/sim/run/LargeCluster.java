@@ -55,7 +55,7 @@ public final class LargeCluster {
     private static final WorkloadOptions CLIENTS =
             new WorkloadOptions(1, 0, 1, 1_000, 5, 100, 3, 500, 1_500, false, 0, 0, 0, true);
 
-    /** Small segments keep the journals small, which the simulated disks hold twice in memory. */
+    /** Small segments keep the journals small, which the simulated disks hold in memory. */
     private static final LogStoreConfig LOGS = new LogStoreConfig(256 << 10, 0, 16 << 10).asOneOf(1);
 
     private static final long LED_WITHIN_MILLIS = 10_000;
