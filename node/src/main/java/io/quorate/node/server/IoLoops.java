@@ -93,6 +93,11 @@ final class IoLoops implements NetworkThread {
         return group.accepted(local, remote);
     }
 
+    @Override
+    public void onCall(SocketAddress local, SocketAddress remote, boolean streams) {
+        group.onCall(local, remote, streams);
+    }
+
     /** All loops share one pool, so that the node's off-heap memory does not grow with their number. */
     @Override
     public SocketMemory memory() {

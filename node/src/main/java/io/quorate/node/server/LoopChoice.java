@@ -2,18 +2,30 @@
 package io.quorate.node.server;
 
 import io.quorate.raft.log.NodeId;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /**
  * Spreads the connections that carry records over the loops, by their numbers. Those are the lanes that take entries to
  * the peers, and the connections of a port. Each port counts for itself, so that the quiet connections of one do not push
  * the busy ones of another together. Thread-safe.
+ *
+ * <p>A connection counts as quiet while it has made only unary calls. A reader opens one such connection and one for its
+ * records, so the mere numbers would put the records of all readers on every second loop.
  */
 final class LoopChoice {
+    /** A quiet connection may start a stream later. So no loop gets this many connections more than another. */
+    static final int MAX_LEAD = 4;
+
     private final int[] lanes;
     private final Map<NodeId, Integer> loopOfPeer = new HashMap<>();
-    private final Map<Object, int[]> connectionsByPort = new HashMap<>();
+    private final Map<Object, Counts> ports = new HashMap<>();
+
+    /** The connections of one port, for each loop. */
+    private record Counts(int[] open, int[] busy) {}
 
     LoopChoice(int loops) {
         this.lanes = new int[loops];
@@ -21,28 +33,72 @@ final class LoopChoice {
 
     /** The loop for the entries to a peer. It is the same for each new connection. */
     synchronized int forEntriesTo(NodeId peer) {
-        return loopOfPeer.computeIfAbsent(peer, any -> take(lanes, new int[lanes.length]));
+        return loopOfPeer.computeIfAbsent(peer, any -> {
+            int loop = best(newCounts());
+            lanes[loop]++;
+            return loop;
+        });
     }
 
-    /** The loop for a connection that a port has accepted. */
-    synchronized int opened(Object port) {
-        return take(connectionsByPort.computeIfAbsent(port, any -> new int[lanes.length]), lanes);
+    /** Chooses the loop for a connection that a port has accepted. */
+    synchronized Connection opened(Object port) {
+        Counts counts = ports.computeIfAbsent(port, any -> newCounts());
+        return new Connection(counts, best(counts));
     }
 
-    synchronized void closed(Object port, int loop) {
-        connectionsByPort.getOrDefault(port, new int[lanes.length])[loop]--;
+    private Counts newCounts() {
+        return new Counts(new int[lanes.length], new int[lanes.length]);
     }
 
     /** Of equally used loops, one with fewer lanes wins, because a lane carries the records of all clients. */
-    private static int take(int[] counts, int[] others) {
-        int best = 0;
-        for (int loop = 1; loop < counts.length; loop++) {
-            int more = counts[loop] + others[loop] - counts[best] - others[best];
-            if (more < 0 || (more == 0 && others[loop] < others[best])) {
-                best = loop;
+    private int best(Counts port) {
+        int fewest = Arrays.stream(port.open()).min().orElseThrow();
+        return IntStream.range(0, lanes.length)
+                .filter(loop -> port.open()[loop] < fewest + MAX_LEAD)
+                .boxed()
+                .min(Comparator.<Integer>comparingInt(loop -> port.busy()[loop] + lanes[loop])
+                        .thenComparingInt(loop -> port.open()[loop] + lanes[loop])
+                        .thenComparingInt(loop -> lanes[loop]))
+                .orElseThrow();
+    }
+
+    /** One accepted connection. After it was opened, only its own loop uses it. */
+    final class Connection {
+        final int loop;
+
+        private final Counts port;
+        private boolean busy;
+        private boolean settled;
+
+        private Connection(Counts port, int loop) {
+            this.port = port;
+            this.loop = loop;
+            port.open()[loop]++;
+            setBusy(true);
+        }
+
+        void onCall(boolean streams) {
+            if (!settled) {
+                settled = streams;
+                setBusy(streams);
             }
         }
-        counts[best]++;
-        return best;
+
+        void close() {
+            settled = true;
+            setBusy(false);
+            synchronized (LoopChoice.this) {
+                port.open()[loop]--;
+            }
+        }
+
+        private void setBusy(boolean now) {
+            if (busy != now) {
+                busy = now;
+                synchronized (LoopChoice.this) {
+                    port.busy()[loop] += now ? 1 : -1;
+                }
+            }
+        }
     }
 }

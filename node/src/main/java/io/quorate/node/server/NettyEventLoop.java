@@ -141,9 +141,11 @@ public final class NettyEventLoop implements EventLoop, NetworkThread {
     /** Both addresses of a connection. */
     private record Ends(SocketAddress local, SocketAddress remote) {}
 
+    private record Accepted(Channel channel, LoopChoice.Connection placed) {}
+
     /** A group of loops that remembers its accepted connections, because gRPC reveals only their addresses. */
     static final class Loops extends MultiThreadIoEventLoopGroup {
-        private final Map<Ends, Channel> accepted = new ConcurrentHashMap<>();
+        private final Map<Ends, Accepted> accepted = new ConcurrentHashMap<>();
         private final List<EventExecutor> members = new ArrayList<>();
         final LoopChoice choice;
 
@@ -154,7 +156,14 @@ public final class NettyEventLoop implements EventLoop, NetworkThread {
         }
 
         Optional<Channel> accepted(SocketAddress local, SocketAddress remote) {
-            return Optional.ofNullable(accepted.get(new Ends(local, remote)));
+            return Optional.ofNullable(accepted.get(new Ends(local, remote))).map(Accepted::channel);
+        }
+
+        void onCall(SocketAddress local, SocketAddress remote, boolean streams) {
+            Accepted connection = accepted.get(new Ends(local, remote));
+            if (connection != null) {
+                connection.placed().onCall(streams);
+            }
         }
 
         @Override
@@ -164,13 +173,13 @@ public final class NettyEventLoop implements EventLoop, NetworkThread {
                 return super.register(channel);
             }
             Ends ends = new Ends(channel.localAddress(), channel.remoteAddress());
-            int loop = choice.opened(port);
-            accepted.put(ends, channel);
+            Accepted connection = new Accepted(channel, choice.opened(port));
+            accepted.put(ends, connection);
             channel.closeFuture().addListener(closed -> {
-                accepted.remove(ends, channel);
-                choice.closed(port, loop);
+                accepted.remove(ends, connection);
+                connection.placed().close();
             });
-            return ((EventLoopGroup) members.get(loop)).register(channel);
+            return ((EventLoopGroup) members.get(connection.placed().loop)).register(channel);
         }
     }
 

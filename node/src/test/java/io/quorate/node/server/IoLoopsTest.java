@@ -8,7 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -29,6 +33,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +62,7 @@ class IoLoopsTest {
     private List<Thread> threads;
     private Server server;
     private ManagedChannel channel;
+    private volatile Thread loopOfLastCall;
 
     private void start(Duration stall) throws IOException {
         io = new IoLoops("port-io-", 4, stall.toNanos(), loop, fatal::add);
@@ -72,7 +79,16 @@ class IoLoopsTest {
                 MIB,
                 new UnreadBudget(MIB, loop));
         new RequestGuard(builder, io, loop.clock(), 16 * MIB).addService(sessions.bindService());
-        server = builder.build().start();
+        server = builder.intercept(new ServerInterceptor() {
+                    @Override
+                    public <Q, P> ServerCall.Listener<Q> interceptCall(
+                            ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
+                        loopOfLastCall = Thread.currentThread();
+                        return next.startCall(call, headers);
+                    }
+                })
+                .build()
+                .start();
         channel = ServerCluster.connect(server.getPort());
     }
 
@@ -98,6 +114,30 @@ class IoLoopsTest {
         assertEquals(List.of("0", "1"), request(2));
         assertEquals(List.of("0", "1", "2", "completed"), request(1));
         assertEquals(Set.of("deciding"), sessions.threads);
+    }
+
+    @Test
+    @DisplayName("spreads the streams over all loops, although each client opens another connection for requests first")
+    void spread() throws IOException {
+        start(NO_STALL);
+        List<ManagedChannel> earlier = new ArrayList<>();
+        Set<Thread> streaming = new HashSet<>();
+
+        for (int connection = 0; connection < 8; connection++) {
+            boolean streams = connection % 2 == 1;
+            if (streams) {
+                send(0, 0);
+            }
+            LogServiceGrpc.newBlockingStub(channel).getTail(GetTailRequest.getDefaultInstance());
+            if (streams) {
+                streaming.add(loopOfLastCall);
+            }
+            earlier.add(channel);
+            channel = ServerCluster.connect(server.getPort());
+        }
+
+        earlier.forEach(ManagedChannel::shutdownNow);
+        assertEquals(Set.copyOf(threads), streaming);
     }
 
     @Test

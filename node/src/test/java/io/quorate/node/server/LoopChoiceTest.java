@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.raft.log.NodeId;
@@ -19,7 +20,16 @@ class LoopChoiceTest {
     }
 
     private List<Integer> open(String port, int connections) {
-        return Stream.generate(() -> choice.opened(port)).limit(connections).toList();
+        return Stream.generate(() -> choice.opened(port).loop)
+                .limit(connections)
+                .toList();
+    }
+
+    private int openAndCall(boolean streams) {
+        LoopChoice.Connection connection = choice.opened("clients");
+        connection.onCall(streams);
+        connection.onCall(false);
+        return connection.loop;
     }
 
     @Test
@@ -40,10 +50,34 @@ class LoopChoiceTest {
     @Test
     @DisplayName("a new connection takes the place of one that has closed")
     void closed() {
-        open("clients", 6);
+        open("clients", 5);
+        LoopChoice.Connection last = choice.opened("clients");
 
-        choice.closed("clients", 1);
+        last.close();
 
-        assertEquals(List.of(1), open("clients", 1));
+        assertEquals(List.of(last.loop), open("clients", 1));
+    }
+
+    @Test
+    @DisplayName("the streams of readers are spread evenly, although each reader opens a quiet connection first")
+    void readers() {
+        int[] streams = new int[4];
+        for (int reader = 0; reader < 22; reader++) {
+            openAndCall(false);
+            streams[openAndCall(true)]++;
+        }
+
+        assertArrayEquals(new int[] {5, 5, 6, 6}, streams);
+    }
+
+    @Test
+    @DisplayName("quiet connections do not all go to the loop with the fewest streams")
+    void quiet() {
+        int[] connections = new int[4];
+        for (int client = 0; client < 100; client++) {
+            connections[openAndCall(false)]++;
+        }
+
+        assertArrayEquals(new int[] {23, 23, 27, 27}, connections);
     }
 }

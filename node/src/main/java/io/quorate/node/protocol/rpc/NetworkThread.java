@@ -35,6 +35,9 @@ public interface NetworkThread {
     /** The accepted connection between these addresses; empty if there is none. */
     Optional<Channel> accepted(SocketAddress local, SocketAddress remote);
 
+    /** Hears of each call on an accepted connection, to spread later connections by their work. Its I/O loop only. */
+    default void onCall(SocketAddress local, SocketAddress remote, boolean streams) {}
+
     /** The buffers of all sockets. */
     SocketMemory memory();
 }

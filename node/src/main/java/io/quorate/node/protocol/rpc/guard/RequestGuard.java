@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Grpc;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -131,7 +132,12 @@ public final class RequestGuard {
                 stream.ifPresent(open -> open.watch(upload));
                 return next.startCall(call, headers);
             }
-            boolean single = call.getMethodDescriptor().getType().clientSendsOneMessage();
+            MethodDescriptor.MethodType type = call.getMethodDescriptor().getType();
+            network.onCall(
+                    call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
+                    call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+                    type != MethodDescriptor.MethodType.UNARY);
+            boolean single = type.clientSendsOneMessage();
             // A backlog counts in the queue, so that it stays in the kernel while the deciding loop is busy. Otherwise
             // that loop's pause would push well-behaved clients over the limit of unfinished requests.
             ReadAhead requests = new ReadAhead(
