@@ -77,6 +77,7 @@ class MemoryLimitTest {
                 long residentMib = cluster.mostResidentMib(node);
                 System.out.printf("node %d had %d MiB at most; its bound is %d MiB%n", node, residentMib, boundMib);
                 assertTrue(residentMib <= boundMib, "node " + node + " had " + residentMib + " MiB");
+                assertFalse(cluster.log(node).matches("(?s).*OutOf\\w*Memory.*"), cluster.log(node));
             }
         }
     }
@@ -103,16 +104,13 @@ class MemoryLimitTest {
                     cluster.unpause(2);
                     cluster.unpause(3);
 
-                    long answers = writers.answers() + WRITERS;
-                    await(cluster, "the writers have tried again", () -> writers.answers() >= answers);
+                    long goalMib = writers.acknowledgedMib() + WRITERS;
+                    await(cluster, "the surge gets through", () -> writers.acknowledgedMib() >= goalMib);
                     writers.stop();
                     followed.stop();
                     await(cluster, "the surge has ended", writers::isIdle);
-                    // With 1 GiB, this load can use up the direct memory. The node then closes connections.
-                    if (limitMib > 1024) {
-                        readers.goOn(REFUSALS, Duration.ofSeconds(30));
-                        assertFalse(writers.wasRefused("direct buffer memory"), "node 1 ran out of direct memory");
-                    }
+                    readers.goOn(REFUSALS, Duration.ofSeconds(30));
+                    assertFalse(writers.wasRefused("direct buffer memory"), "node 1 ran out of direct memory");
                 }
             } finally {
                 System.out.println("node 1: " + writers + "\nnode 2: " + followed);

@@ -71,11 +71,6 @@ final class Surge implements AutoCloseable {
         stopped = true;
     }
 
-    /** Acknowledgements and errors. */
-    long answers() {
-        return answers.get();
-    }
-
     boolean isIdle() {
         return answers.get() == sent.get();
     }

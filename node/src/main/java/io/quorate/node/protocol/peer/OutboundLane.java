@@ -233,7 +233,8 @@ final class OutboundLane {
                 // Off-heap memory ran out; a full heap would have ended the process. gRPC has cancelled the stream.
                 outOfMemory = true;
                 int bytes = frame.getSerializedSize();
-                loop.execute(() -> failed("no memory for a frame of " + bytes + " bytes", false));
+                LOG.warn("no memory for a frame of {} bytes to {}; its stream ends", bytes, peer, noMemory);
+                loop.execute(() -> failed("no memory", false));
             }
         }
 

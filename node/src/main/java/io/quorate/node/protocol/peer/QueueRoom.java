@@ -31,8 +31,9 @@ final class QueueRoom {
         return new QueueRoom(bytes, bytes, new AtomicLong());
     }
 
+    /** A connection takes less than it leaves, so that a few frozen peers do not hold the whole reserve. */
     boolean mayBorrow() {
-        return !closed && ownBytes + borrowedBytes < maxBytes && lentBytes.get() < RESERVE_BYTES;
+        return !closed && ownBytes + borrowedBytes < maxBytes && borrowedBytes < RESERVE_BYTES - lentBytes.get();
     }
 
     void borrow(long bytes) {

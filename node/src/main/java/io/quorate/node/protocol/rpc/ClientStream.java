@@ -98,6 +98,7 @@ public final class ClientStream {
         Tap tap = present instanceof Tap installed ? installed : new Tap(present, connection.connection());
         connection.decoder().frameListener(tap);
         connection.connection().stream(id).setProperty(tap.key, arrivals);
+        connection.setCumulator(SocketMemory::join);
     }
 
     /** Drops the queued messages of both directions and sends the status. To gRPC, the call then looks cancelled. */

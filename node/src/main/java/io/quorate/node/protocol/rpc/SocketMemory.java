@@ -4,9 +4,11 @@ package io.quorate.node.protocol.rpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 
 /**
  * The off-heap buffers of all sockets of a node. Flow control limits how much is in use.
@@ -48,6 +50,24 @@ public final class SocketMemory {
     /** Bytes that were taken from the operating system and not given back, in use or not. */
     public long heldBytes() {
         return allocator.metric().usedDirectMemory();
+    }
+
+    /**
+     * Joins the start of a frame and the next read of its socket, and takes over both buffers. Netty would let the first
+     * one grow to the size of many reads, which no budget counts, for each connection that uploads.
+     */
+    static ByteBuf join(ByteBufAllocator allocator, ByteBuf start, ByteBuf read) {
+        if (!start.isReadable() || read.readableBytes() <= start.maxFastWritableBytes()) {
+            return ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(allocator, start, read);
+        }
+        try {
+            ByteBuf both = allocator.buffer(start.readableBytes() + read.readableBytes());
+            both.writeBytes(start).writeBytes(read);
+            start.release();
+            return both;
+        } finally {
+            read.release();
+        }
     }
 
     ByteBufAllocator allocator() {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
@@ -26,6 +27,32 @@ class SocketMemoryTest {
 
     private static void giveBack(List<ByteBuf> taken) {
         taken.forEach(ByteBuf::release);
+    }
+
+    @Test
+    @DisplayName("keeps no more than a frame and a read for a connection whose reads end within frames")
+    void joinsReads() {
+        int frame = 16_393;
+        int read = 64 << 10;
+        ByteBuf input = Unpooled.EMPTY_BUFFER;
+        long sent = 0;
+        long taken = 0;
+        for (int reads = 0; reads < 40; reads++) {
+            ByteBuf next = memory.allocator().buffer(read);
+            while (next.isWritable()) {
+                next.writeByte((int) (sent++ % 251));
+            }
+
+            input = SocketMemory.join(memory.allocator(), input, next);
+
+            assertTrue(input.capacity() <= frame + read, input::toString);
+            assertEquals(reads == 0 ? 1 : 0, next.refCnt());
+            for (int bytes = input.readableBytes() / frame * frame; bytes > 0; bytes--) {
+                assertEquals(taken++ % 251, input.readUnsignedByte());
+            }
+        }
+        assertEquals(sent, taken + input.readableBytes());
+        assertTrue(input.release());
     }
 
     @Test

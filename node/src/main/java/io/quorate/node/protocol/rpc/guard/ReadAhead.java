@@ -32,7 +32,10 @@ final class ReadAhead implements ClientStream.Arrivals {
     private final ArrayDeque<Long> ahead = new ArrayDeque<>(1);
 
     private long aheadBytes;
-    private int frameBytes;
+
+    /** The bytes that have arrived since a request was parsed or a backlog was reported. */
+    private int newBytes;
+
     private boolean stopped;
 
     // Counts of requests since the start of the call.
@@ -48,7 +51,7 @@ final class ReadAhead implements ClientStream.Arrivals {
     /**
      * @param next hears of all frames too
      * @param request asks gRPC for further requests
-     * @param onBacklog gets the size of each frame that leaves a whole request unparsed
+     * @param onBacklog gets the newly arrived bytes whenever a frame leaves a whole request unparsed
      */
     ReadAhead(
             ClientStream.Arrivals next,
@@ -66,7 +69,7 @@ final class ReadAhead implements ClientStream.Arrivals {
     @Override
     public boolean beforeFrame(ByteBuf frame, boolean last) {
         awaitsEnd &= !last;
-        frameBytes = frame.readableBytes();
+        newBytes += frame.readableBytes();
         int at = frame.readerIndex();
         while (at < frame.writerIndex() && !stopped) {
             if (prefixBytes == UnfinishedRequests.PREFIX_BYTES) {
@@ -92,7 +95,8 @@ final class ReadAhead implements ClientStream.Arrivals {
         pull();
         next.afterFrame();
         if (parsed < whole) {
-            onBacklog.accept(frameBytes);
+            onBacklog.accept(newBytes);
+            newBytes = 0;
         }
     }
 
@@ -106,6 +110,7 @@ final class ReadAhead implements ClientStream.Arrivals {
     }
 
     void onParsed(long heapBytes) {
+        newBytes = 0;
         if (++parsed > wanted) {
             ahead.add(heapBytes);
             charge(heapBytes);

@@ -92,6 +92,20 @@ class ReadAheadTest {
         assertEquals(1, call.requested);
     }
 
+    @Test
+    @DisplayName("reports all bytes of a request that has to wait, and not only those of its last frame")
+    void backlog() {
+        portBytes.set(ReadAhead.MAX_PORT_BYTES);
+        Call call = new Call(true);
+        ByteBuf request = requests(1, 995);
+
+        call.receive(request.readSlice(900), false);
+        assertEquals(0, call.backlogBytes);
+
+        call.receive(request, true);
+        assertEquals(1_000, call.backlogBytes);
+    }
+
     private static ByteBuf requests(int count, int bytes) {
         ByteBuf frame = Unpooled.buffer();
         for (int i = 0; i < count; i++) {
@@ -106,10 +120,11 @@ class ReadAheadTest {
         private final ReadAhead ahead;
         private int requested;
         private int parsed;
+        private int backlogBytes;
 
         Call(boolean single) {
             var upload = (UnfinishedRequests.Upload) new UnfinishedRequests(1 << 20).newServerStreamTracer("", null);
-            ahead = new ReadAhead(upload, portBytes, single, more -> requested += more, bytes -> {});
+            ahead = new ReadAhead(upload, portBytes, single, more -> requested += more, bytes -> backlogBytes += bytes);
         }
 
         void receive(ByteBuf frame, boolean last) {
