@@ -144,6 +144,26 @@ class ReportRoundsTest {
     }
 
     @Test
+    @DisplayName("learns from a peer of the leaders on a node that it does not hear")
+    void leadersOfUnheardNode() {
+        InspectedCluster nodes = new InspectedCluster();
+        nodes.cluster.create("one-on-each", 3, 1, 0).value();
+        nodes.cluster.run(2_000);
+        int[] receiver = {0};
+        nodes.cluster.network().speak((from, to, message) -> {
+            receiver[0] = to.value();
+            return message;
+        });
+        nodes.cluster.network().drop((from, message) -> from.value() == 3 && receiver[0] == 1);
+        nodes.cluster.run(5_000);
+
+        ClusterStatus status = nodes.ask(nodes.inspector::status).value();
+
+        assertEquals(List.of(3), status.getCoverage().getSilentNodeIdsList());
+        assertEquals(1, status.getNodes(2).getLeads());
+    }
+
+    @Test
     @DisplayName("keeps the report of a peer whose topics are too large, and says that its own may be outdated")
     void topicsTooLarge() {
         InspectedCluster nodes = new InspectedCluster("v".repeat((4 << 20) - 2_000));
