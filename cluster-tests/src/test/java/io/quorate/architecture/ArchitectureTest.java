@@ -66,6 +66,7 @@ class ArchitectureTest {
     private static final List<String> UNGUARDED = List.of(
             "NodeApi.view",
             "NodeApi.viewOf",
+            "NodeApi.ownView",
             "Topology.topicsAfter",
             "NodeApi.groups",
             "NodeApi.openAppend",

@@ -5,6 +5,7 @@ import io.quorate.logstore.SegmentInfo;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.NodeWarnings;
+import io.quorate.node.api.OwnView;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.api.Topology;
@@ -16,6 +17,7 @@ import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.Peers;
+import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.group.MemberId;
@@ -25,14 +27,18 @@ import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Builds this node's {@link ClusterView}. Event loop only. */
 final class ClusterDescription {
@@ -48,6 +54,9 @@ final class ClusterDescription {
     private final Function<NodeId, Optional<Absence>> absences;
     private final Supplier<ClusterView.SecurityView> security;
     private final NodeWarnings warnings;
+
+    private int leaderless;
+    private Topology.@Nullable Version leaderlessAt;
 
     /** @param absences says why a node is not admitted; empty if it is admitted or has sent no status */
     ClusterDescription(
@@ -107,6 +116,34 @@ final class ClusterDescription {
     /** Leaves out the local groups and all other topics. */
     ClusterView viewOf(String topic) {
         return view(metadata.registry().topic(topic).stream().toList(), List.of());
+    }
+
+    OwnView ownView(int maxTopics) {
+        List<String> names = metadata.registry().topics().keySet().stream()
+                .filter(name -> !TopicName.isInternal(name))
+                .limit(maxTopics)
+                .toList();
+        return new OwnView(
+                view(List.of(), replicas.views()), names, metadata.registry().partitions(), countLeaderless());
+    }
+
+    /** Counts again only after a change, since that visits all partitions. */
+    private int countLeaderless() {
+        Topology.Version now = version();
+        if (!now.equals(leaderlessAt)) {
+            leaderlessAt = now;
+            leaderless = 0;
+            Set<NodeId> heard = metadata.members().stream()
+                    .filter(peers::takesPart)
+                    .collect(Collectors.toCollection(LinkedHashSet::new));
+            for (TopicState topic : metadata.registry().topics().values()) {
+                for (TopicState.PartitionState partition : topic.partitions()) {
+                    Optional<NodeId> leader = leaders.of(partition.groupId()).leader();
+                    leaderless += leader.isPresent() && heard.contains(leader.get()) ? 0 : 1;
+                }
+            }
+        }
+        return leaderless;
     }
 
     private ClusterView view(Collection<TopicState> shown, List<ClusterView.GroupView> localGroups) {

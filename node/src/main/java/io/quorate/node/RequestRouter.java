@@ -14,6 +14,7 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.NodeEvent;
+import io.quorate.node.api.OwnView;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
@@ -342,6 +343,11 @@ final class RequestRouter implements NodeApi {
     @Override
     public ClusterView viewOf(String topic) {
         return loop.call(() -> description.viewOf(topic));
+    }
+
+    @Override
+    public OwnView ownView(int maxTopics) {
+        return loop.call(() -> description.ownView(maxTopics));
     }
 
     @Override

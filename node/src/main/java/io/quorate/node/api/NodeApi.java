@@ -153,6 +153,11 @@ public interface NodeApi {
         return view();
     }
 
+    /** The default is for a node that knows no topics. */
+    default OwnView ownView(int maxTopics) {
+        return new OwnView(view(), List.of(), 0, 0);
+    }
+
     /** Returns the topics of {@link #view()}, and spares the work for the rest. */
     default List<ClusterView.TopicView> topics() {
         return view().topics();

@@ -8,7 +8,7 @@ import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.OwnView;
 import io.quorate.node.door.login.Origin;
 import io.quorate.node.protocol.http.HttpServer;
 import io.quorate.node.protocol.http.console.ConsoleFiles;
@@ -55,7 +55,7 @@ final class HttpPorts implements Backend {
     private final TrustedOrigin trustedOrigin;
     private final int clientPort;
     private final NodeMetrics metrics;
-    private final Supplier<CompletableFuture<ClusterView>> view;
+    private final Supplier<CompletableFuture<OwnView>> view;
     private final NettyEventLoop loop;
     private final HttpServer server;
     private final CountDownLatch readsEnded = new CountDownLatch(1);
@@ -75,7 +75,7 @@ final class HttpPorts implements Backend {
             TrustedOrigin trustedOrigin,
             int clientPort,
             NodeMetrics metrics,
-            Supplier<CompletableFuture<ClusterView>> view) {
+            Supplier<CompletableFuture<OwnView>> view) {
         this.options = options;
         this.entrances = entrances;
         this.trustedOrigin = trustedOrigin;
@@ -160,7 +160,7 @@ final class HttpPorts implements Backend {
         return scrape;
     }
 
-    private ByteString format(ClusterView cluster) {
+    private ByteString format(OwnView cluster) {
         return MetricsText.of(metrics.scrape(cluster));
     }
 

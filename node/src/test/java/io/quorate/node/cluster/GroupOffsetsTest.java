@@ -458,7 +458,7 @@ class GroupOffsetsTest {
     /** The key of a gauge is its name and the values of its labels, with slashes between them. */
     private Map<String, Double> scrape() {
         Map<String, Double> values = new TreeMap<>();
-        for (MetricSnapshot metric : metrics.scrape(cluster.node(1).api().view())) {
+        for (MetricSnapshot metric : metrics.scrape(cluster.node(1).api().ownView(0))) {
             String name = metric.getMetadata().getName();
             if (metric instanceof GaugeSnapshot gauge) {
                 gauge.getDataPoints()

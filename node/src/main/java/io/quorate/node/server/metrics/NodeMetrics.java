@@ -11,8 +11,8 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.quorate.logstore.Damage;
-import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.OwnView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Topology;
@@ -212,18 +212,17 @@ public final class NodeMetrics implements ReplicaObserver {
     }
 
     /** Brings the metrics by topic up to date, and returns the view for {@link #scrape}. Event loop only. */
-    public ClusterView prepareScrape(NodeApi node) {
-        ClusterView view = node.view();
+    public OwnView prepareScrape(NodeApi node) {
+        OwnView view = node.ownView(TopicMetrics.MAX_TOPICS);
         Optional<Topology> topology = node.topology();
-        topics.update(
-                view.topics().stream().map(ClusterView.TopicView::name).toList(),
-                view.localGroups(),
-                groupId -> topology.map(known -> known.logBytes(groupId)).orElse(OptionalLong.empty()));
+        topics.update(view.firstTopics(), view.cluster().localGroups(), groupId -> topology.map(
+                        known -> known.logBytes(groupId))
+                .orElse(OptionalLong.empty()));
         return view;
     }
 
     /** Returns all counters and histograms, and the gauges for {@code view}. */
-    public MetricSnapshots scrape(ClusterView view) {
+    public MetricSnapshots scrape(OwnView view) {
         List<MetricSnapshot> all = new ArrayList<>();
         registry.scrape().forEach(all::add);
         RuntimeMetrics.scrape().forEach(all::add);

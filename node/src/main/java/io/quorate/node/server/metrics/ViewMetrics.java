@@ -10,10 +10,10 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.FollowerView;
 import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.NodeView;
-import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.ReplicaRole;
 import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.ClusterView.Standing;
+import io.quorate.node.api.OwnView;
 import io.quorate.node.feature.Feature;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /** Computes the gauges from a node's current view of the cluster. Thread-safe. */
 final class ViewMetrics {
@@ -39,7 +38,8 @@ final class ViewMetrics {
         this.version = version;
     }
 
-    List<MetricSnapshot> of(ClusterView view) {
+    List<MetricSnapshot> of(OwnView own) {
+        ClusterView view = own.cluster();
         List<MetricSnapshot> all = new ArrayList<>();
         all.add(gauge(
                 "quorate_node_info",
@@ -57,7 +57,7 @@ final class ViewMetrics {
         addGroups(all, view);
         addFollowers(all, view);
         addAdmission(all, view);
-        addPartitions(all, view);
+        addPartitions(all, own);
         addDisk(all, view.disk());
         all.addAll(SecurityMetrics.of(view.security()));
         view.clock()
@@ -131,10 +131,8 @@ final class ViewMetrics {
         }
     }
 
-    private static void addPartitions(List<MetricSnapshot> all, ClusterView view) {
-        List<PartitionView> partitions = Stream.concat(view.topics().stream(), view.internalTopics().stream())
-                .flatMap(topic -> topic.partitions().stream())
-                .toList();
+    private static void addPartitions(List<MetricSnapshot> all, OwnView own) {
+        ClusterView view = own.cluster();
         Set<Integer> working = view.nodes().stream()
                 .filter(node -> node.up() && node.standing() != Standing.LOST)
                 .map(NodeView::nodeId)
@@ -143,13 +141,11 @@ final class ViewMetrics {
                 "quorate_registry_leader_id",
                 "The node that leads the registry, as far as this node knows; 0 if it knows none.",
                 view.metadata().leaderId()));
-        all.add(gauge("quorate_partitions", "Partitions in the cluster, internal ones included.", partitions.size()));
+        all.add(gauge("quorate_partitions", "Partitions in the cluster, internal ones included.", own.partitions()));
         all.add(gauge(
                 "quorate_partitions_without_leader",
                 "Partitions in the cluster of which this node knows no leader.",
-                partitions.stream()
-                        .filter(partition -> partition.leaderId() == 0)
-                        .count()));
+                own.withoutLeader()));
         all.add(gauge(
                 "quorate_partitions_without_spare",
                 "Partitions that this node leads, the registry included, and that one more failure would stop.",
