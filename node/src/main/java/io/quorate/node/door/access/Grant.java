@@ -31,6 +31,8 @@ public final class Grant {
         void run(Grant grant, Consumer<Result<T>> answer);
     }
 
+    private static final long PAGE_RETRY_MILLIS = 100;
+
     private final Callers all;
     private final Caller caller;
     private final Action.Kind action;
@@ -101,16 +103,18 @@ public final class Grant {
 
     /**
      * Returns the topics behind a name, up to the one that brings the page to {@code maxPartitions}. A node that
-     * has not caught up since its start returns all that it knows.
+     * has not caught up since its start returns all that it knows. It refuses a later page, which would end the list
+     * too early.
      */
-    public TopicPage topicsAfter(String name, long maxPartitions) {
+    public Result<TopicPage> topicsAfter(String name, long maxPartitions) {
         Optional<Topology> topology = node().topology();
         if (topology.isEmpty()) {
-            return new TopicPage(
-                    topics().stream()
-                            .filter(topic -> topic.name().compareTo(name) > 0)
-                            .toList(),
-                    false);
+            return name.isEmpty()
+                    ? new Result.Ok<>(new TopicPage(topics(), false))
+                    : new Result.Refused<>(Refusal.of(
+                                    Refusal.Reason.NO_LEADER,
+                                    "this node does not know all topics yet; try again, or ask another node")
+                            .retryAfter(PAGE_RETRY_MILLIS));
         }
         Iterator<String> names = visibleTopics(topology.get().topicsAfter(name)).iterator();
         List<TopicView> page = new ArrayList<>();
@@ -119,7 +123,7 @@ public final class Grant {
             page.add(topic);
             partitions += topic.partitions().size();
         }
-        return new TopicPage(page, names.hasNext());
+        return new Result.Ok<>(new TopicPage(page, names.hasNext()));
     }
 
     /** Returns those of the topics that the caller may describe. */

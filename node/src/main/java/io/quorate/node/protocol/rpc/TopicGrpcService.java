@@ -82,14 +82,16 @@ public final class TopicGrpcService implements BindableService {
         public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> client) {
             Grant grant = CurrentCall.grant();
             grant.node().whenCurrent(() -> {
-                ListTopicsResponse.Builder response = ListTopicsResponse.newBuilder();
                 long limit = Integer.toUnsignedLong(request.getMaxPartitions());
-                Grant.TopicPage page = grant.topicsAfter(request.getAfter(), limit == 0 ? Long.MAX_VALUE : limit);
-                page.topics().forEach(topic -> response.addTopics(ViewCodec.toProto(topic)));
-                if (limit > 0) {
-                    response.setMore(page.more());
-                }
-                Answers.send(client, response.build());
+                Answers.send(
+                        client, grant.topicsAfter(request.getAfter(), limit == 0 ? Long.MAX_VALUE : limit), page -> {
+                            ListTopicsResponse.Builder response = ListTopicsResponse.newBuilder();
+                            page.topics().forEach(topic -> response.addTopics(ViewCodec.toProto(topic)));
+                            if (limit > 0) {
+                                response.setMore(page.more());
+                            }
+                            return response.build();
+                        });
             });
         }
 

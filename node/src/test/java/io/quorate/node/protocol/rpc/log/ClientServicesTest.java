@@ -72,6 +72,7 @@ import io.quorate.v1.GetTailRequest;
 import io.quorate.v1.GetTailResponse;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
+import io.quorate.v1.ListTopicsRequest;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.NodeState;
 import io.quorate.v1.PlainRecord;
@@ -1020,6 +1021,19 @@ class ClientServicesTest {
 
             assertEquals(-1, unchanged);
             assertEquals(0, reset);
+        }
+
+        @Test
+        @DisplayName("refuses a later page of topics while the node has not caught up")
+        void laterPage() {
+            var topics = TopicServiceGrpc.newBlockingStub(channel);
+            ListTopicsRequest.Builder request = ListTopicsRequest.newBuilder().setMaxPartitions(1);
+
+            assertEquals(0, topics.listTopics(request.build()).getTopicsCount());
+            StatusRuntimeException refused = assertThrows(
+                    StatusRuntimeException.class,
+                    () -> topics.listTopics(request.setAfter("a").build()));
+            assertEquals(Status.Code.UNAVAILABLE, refused.getStatus().getCode());
         }
 
         @Test
