@@ -100,8 +100,8 @@ record ConfigReads(Protocol.Host host) {
                 request,
                 Actions.DESCRIBE_CLUSTER_SETTINGS.named("ListConfigResources"),
                 (grant, current) -> Lookups.topology(grant).map(topology -> Stream.concat(
-                                grant.topics().stream()
-                                        .map(topic -> new ConfigResource(ConfigResource.TOPIC, topic.name())),
+                                grant.topicNames(topology).stream()
+                                        .map(topic -> new ConfigResource(ConfigResource.TOPIC, topic)),
                                 topology.members().stream()
                                         .map(node -> new ConfigResource(
                                                 ConfigResource.BROKER, String.valueOf(node.nodeId()))))

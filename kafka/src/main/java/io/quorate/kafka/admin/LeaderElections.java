@@ -78,8 +78,8 @@ final class LeaderElections {
 
     private Result<List<Steps.Step>> plan(Grant grant) {
         if (request.body().topicPartitions() == null) {
-            return Lookups.cluster(grant).map(view -> {
-                view.topics().forEach(topic -> topic.partitions().stream()
+            return Lookups.topics(grant, name -> true).map(all -> {
+                all.forEach(topic -> topic.partitions().stream()
                         .filter(this::isNeeded)
                         .forEach(partition -> plan(
                                 new Election(topic.name(), partition, resultOf(topic.name(), partition.partition())))));

@@ -11,6 +11,8 @@ import io.quorate.node.door.access.Actions;
 import io.quorate.node.protocol.port.Protocol;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
@@ -29,7 +31,8 @@ record LogDirs(Protocol.Host host) {
         request.<DescribeLogDirsResult>enterWithinQuota(
                 Actions.DESCRIBE_LOG_DIRS,
                 (grant, answer) -> answer.accept(Lookups.topology(grant).flatMap(topology -> Lookups.cluster(grant)
-                        .map(view -> directoryOf(view, topology, request.body())))),
+                        .flatMap(view -> Lookups.topics(grant, isIn(request.body()))
+                                .map(topics -> directoryOf(view, topics, topology, request.body()))))),
                 result -> {
                     result.ifOkOrElse(
                             response.results()::add,
@@ -39,16 +42,18 @@ record LogDirs(Protocol.Host host) {
                 });
     }
 
-    private DescribeLogDirsResult directoryOf(ClusterView view, Topology topology, DescribeLogDirsRequestData asked) {
+    private static Predicate<String> isIn(DescribeLogDirsRequestData asked) {
+        return name -> asked.topics() == null || asked.topics().find(name) != null;
+    }
+
+    private DescribeLogDirsResult directoryOf(
+            ClusterView view, Stream<TopicView> topics, Topology topology, DescribeLogDirsRequestData asked) {
         DescribeLogDirsResult directory = new DescribeLogDirsResult()
                 .setLogDir(pathOf(host))
                 .setUsableBytes(Math.max(-1, view.disk().freeBytes()));
-        for (TopicView topic : view.topics()) {
+        topics.forEach(topic -> {
             DescribableLogDirTopic named =
                     asked.topics() == null ? null : asked.topics().find(topic.name());
-            if (asked.topics() != null && named == null) {
-                continue;
-            }
             Set<Integer> numbers = named == null ? Set.of() : new TreeSet<>(named.partitions());
             DescribeLogDirsTopic sizes = new DescribeLogDirsTopic().setName(topic.name());
             for (PartitionView partition : topic.partitions()) {
@@ -62,7 +67,7 @@ record LogDirs(Protocol.Host host) {
             if (!sizes.partitions().isEmpty()) {
                 directory.topics().add(sizes);
             }
-        }
+        });
         return directory;
     }
 }

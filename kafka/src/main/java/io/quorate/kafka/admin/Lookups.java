@@ -18,6 +18,8 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Takes an administrative request through the door, and finds what it is about. Event loop only. */
@@ -30,6 +32,9 @@ final class Lookups {
 
     static final Refusal NOT_CURRENT =
             Refusal.of(Reason.NO_LEADER, "this node has not heard from the metadata leader in time; try again");
+
+    private static final Refusal NOT_THE_CLUSTER =
+            Refusal.of(Reason.PERMISSION_DENIED, "this needs the right to describe the cluster");
 
     private Lookups() {}
 
@@ -52,12 +57,19 @@ final class Lookups {
         return topology.isPresent() ? new Result.Ok<>(topology.get()) : new Result.Refused<>(Door.starting());
     }
 
+    /** Returns the view without topics and replicas. */
     static Result<ClusterView> cluster(Grant grant) {
-        return topology(grant)
-                .flatMap(ready -> grant.cluster() instanceof VisibleCluster.Whole whole
-                        ? new Result.Ok<>(whole.view())
-                        : new Result.Refused<>(
-                                Refusal.of(Reason.PERMISSION_DENIED, "this needs the right to describe the cluster")));
+        return grant.clusterFor("") instanceof VisibleCluster.Whole whole
+                ? new Result.Ok<>(whole.view())
+                : new Result.Refused<>(NOT_THE_CLUSTER);
+    }
+
+    /** Describes the wanted topics one at a time, for a caller that may describe the cluster. Use them in this turn. */
+    static Result<Stream<TopicView>> topics(Grant grant, Predicate<String> wanted) {
+        return topology(grant).flatMap(topology -> grant.topicNamesOfCluster(topology)
+                .<Result<Stream<TopicView>>>map(names -> new Result.Ok<>(
+                        names.stream().filter(wanted).flatMap(name -> topology.describe(name).stream())))
+                .orElseGet(() -> new Result.Refused<>(NOT_THE_CLUSTER)));
     }
 
     /**

@@ -4,7 +4,6 @@ package io.quorate.kafka.admin;
 import io.quorate.kafka.wire.ErrorCodes;
 import io.quorate.kafka.wire.Request;
 import io.quorate.kafka.wire.Steps;
-import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.Refusal.Reason;
@@ -159,34 +158,33 @@ record Reassignments(Protocol.Host host) {
         ListPartitionReassignmentsResponseData response =
                 new ListPartitionReassignmentsResponseData().setErrorMessage(null);
         // An older registry could lack a move that has just begun, and tools would report it as complete.
-        Lookups.plan(request, Actions.LIST_MOVES, Lookups::cluster, result -> {
-            result.ifOkOrElse(
-                    view -> response.setTopics(movesIn(view, request.body())), refusal -> response.setErrorCode(
-                                    ErrorCodes.ofCluster(refusal).code())
-                            .setErrorMessage(refusal.message()));
+        Lookups.plan(request, Actions.LIST_MOVES, grant -> movesIn(grant, request.body()), result -> {
+            result.ifOkOrElse(response::setTopics, refusal -> response.setErrorCode(
+                            ErrorCodes.ofCluster(refusal).code())
+                    .setErrorMessage(refusal.message()));
             request.answer(response);
         });
     }
 
-    private static List<OngoingTopicReassignment> movesIn(
-            ClusterView view, ListPartitionReassignmentsRequestData asked) {
+    private static Result<List<OngoingTopicReassignment>> movesIn(
+            Grant grant, ListPartitionReassignmentsRequestData asked) {
         Map<String, Set<Integer>> named = new TreeMap<>();
         if (asked.topics() != null) {
             asked.topics().forEach(topic -> named.computeIfAbsent(topic.name(), name -> new TreeSet<>())
                     .addAll(topic.partitionIndexes()));
         }
-        return view.topics().stream()
-                .map(topic -> new OngoingTopicReassignment()
-                        .setName(topic.name())
-                        .setPartitions(topic.partitions().stream()
-                                .filter(Reassignments::isMoving)
-                                .filter(partition -> asked.topics() == null
-                                        || named.getOrDefault(topic.name(), Set.of())
-                                                .contains(partition.partition()))
-                                .map(Reassignments::moveOf)
-                                .toList()))
-                .filter(topic -> !topic.partitions().isEmpty())
-                .toList();
+        return Lookups.topics(grant, name -> asked.topics() == null || named.containsKey(name))
+                .map(topics -> topics.map(topic -> new OngoingTopicReassignment()
+                                .setName(topic.name())
+                                .setPartitions(topic.partitions().stream()
+                                        .filter(Reassignments::isMoving)
+                                        .filter(partition -> asked.topics() == null
+                                                || named.getOrDefault(topic.name(), Set.of())
+                                                        .contains(partition.partition()))
+                                        .map(Reassignments::moveOf)
+                                        .toList()))
+                        .filter(topic -> !topic.partitions().isEmpty())
+                        .toList());
     }
 
     /** Kafka lists the target and the leaving nodes together. A node that replaces its own lost replica stays. */

@@ -98,6 +98,18 @@ public final class Grant {
         return show(node().topics(), VisibleParts::ofTopics);
     }
 
+    /** Returns the names of the topics that the caller may describe, in order. */
+    public List<String> topicNames(Topology topology) {
+        return visibleTopics(topology.topicsAfter(""));
+    }
+
+    /** Returns the names of all users' topics, as {@link #cluster} does; empty unless the caller may describe the cluster. */
+    public Optional<List<String>> topicNamesOfCluster(Topology topology) {
+        return show(
+                Optional.of(topology.topicsAfter("")),
+                (names, viewer) -> viewer.sees(Right.DESCRIBE_CLUSTER) ? names : Optional.empty());
+    }
+
     /** @param more whether further topics follow that the caller may describe */
     public record TopicPage(List<TopicView> topics, boolean more) {}
 
