@@ -390,6 +390,11 @@ final class ClusterReconciler {
                 });
     }
 
+    /** Refuses if a zone could not hold its share of these topics on these nodes. */
+    Optional<Refusal> whyZoneOverflows(Collection<TopicState> topics, List<NodeId> nodes) {
+        return EnoughNodes.inZones(topics, nodes, zones());
+    }
+
     private Zones zones() {
         SortedMap<NodeId, String> byNode = new TreeMap<>();
         nodesOfMembers().forEach(node -> byNode.put(node, peers.zoneOf(node, registry)));

@@ -3,11 +3,19 @@ package io.quorate.node.cluster.metadata;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.cluster.zone.Zones;
 import io.quorate.node.text.ShellWords;
 import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The rule that the cluster keeps a node, and one for each replica of a partition. The leader checks it before it
@@ -90,6 +98,57 @@ final class EnoughNodes {
                                 nodes + " nodes would hold " + replicas + " replicas, and the limit is "
                                         + MetadataLimits.MAX_REPLICAS_PER_NODE + " per node; add a node first")
                         .with("nodes", nodes));
+    }
+
+    /** Topics with the same shape put the same share of their replicas into a zone. */
+    private record Shape(int copies, String leaderZone) {}
+
+    /**
+     * Like {@link #toShare}, for each zone: the rule of the {@link Zones} may put every partition into a small one. Only
+     * the leader checks this, because the zones come from the statuses of the nodes.
+     */
+    static Optional<Refusal> inZones(Collection<TopicState> topics, List<NodeId> nodes, Zones zones) {
+        Map<Shape, Long> partitions = new LinkedHashMap<>();
+        topics.forEach(topic -> partitions.merge(
+                new Shape(topic.replicationFactor(), topic.settings().get(TopicSetting.LEADER_ZONE)),
+                (long) topic.partitions().size(),
+                Long::sum));
+        List<String> names = new ArrayList<>(zones.namesOf(nodes));
+        names.sort(Comparator.comparing(
+                zone -> nodesIn(List.of(zone), nodes, zones).size()));
+        // A partition that may avoid each small zone may still need one of them.
+        return IntStream.range(0, names.size())
+                .boxed()
+                .flatMap(last -> Stream.of(List.of(names.get(last)), names.subList(0, last + 1)))
+                .flatMap(some -> inZones(some, partitions, nodes, zones).stream())
+                .findFirst();
+    }
+
+    private static Optional<Refusal> inZones(
+            List<String> names, Map<Shape, Long> partitions, List<NodeId> nodes, Zones zones) {
+        List<NodeId> there = nodesIn(names, nodes, zones);
+        long replicas = 0;
+        for (Map.Entry<Shape, Long> each : partitions.entrySet()) {
+            int leaders = names.contains(each.getKey().leaderZone()) ? 1 : 0;
+            replicas += each.getValue()
+                    * Math.max(
+                            leaders, zones.leastOn(there, nodes, each.getKey().copies()));
+        }
+        return replicas <= (long) there.size() * MetadataLimits.MAX_REPLICAS_PER_NODE
+                ? Optional.empty()
+                : Optional.of(Refusal.of(
+                                Reason.NOT_ENOUGH_NODES,
+                                (names.size() == 1 ? "zone " : "zones ") + String.join(", ", names) + " would hold "
+                                        + replicas + " replicas on " + there.size()
+                                        + (there.size() == 1 ? " node" : " nodes") + ", and the limit is "
+                                        + MetadataLimits.MAX_REPLICAS_PER_NODE + " per node; add a node there first")
+                        .with("nodes", there.size()));
+    }
+
+    private static List<NodeId> nodesIn(List<String> names, List<NodeId> nodes, Zones zones) {
+        return nodes.stream()
+                .filter(node -> names.stream().anyMatch(zone -> zones.isIn(node, zone)))
+                .toList();
     }
 
     private static Refusal refusal(String message, int nodes, int replicationFactor) {

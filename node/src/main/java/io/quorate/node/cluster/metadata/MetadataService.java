@@ -342,7 +342,23 @@ public final class MetadataService implements ReplicaListener {
                 partitions == 0 ? 0 : partitions - before,
                 replicas != 0 ? replicas : existing.get().replicationFactor(),
                 settings.applyTo(existing.get().settings()));
-        propose(new Change.AlterTopic(topic, groupId, settings, before, added, replicas), answer);
+        whyNotWidened(existing.get(), settings, added, replicas)
+                .ifPresentOrElse(
+                        why -> answer.accept(new Outcome.Refused(why)),
+                        () -> propose(
+                                new Change.AlterTopic(topic, groupId, settings, before, added, replicas), answer));
+    }
+
+    private Optional<Refusal> whyNotWidened(
+            TopicState topic, TopicSettings.Change settings, List<List<NodeId>> added, int replicas) {
+        if (replicas <= topic.replicationFactor()) {
+            return Optional.empty();
+        }
+        List<TopicState.PartitionState> partitions = new ArrayList<>(topic.partitions());
+        added.forEach(nodes -> partitions.add(new TopicState.PartitionState(0, nodes)));
+        Map<String, TopicState> after = new LinkedHashMap<>(machine.topics());
+        after.put(topic.name(), new TopicState(topic.name(), replicas, settings.applyTo(topic.settings()), partitions));
+        return reconciler.whyZoneOverflows(after.values(), reconciler.holders());
     }
 
     /** Checks an {@link #alterTopic} against the registry of any node. */

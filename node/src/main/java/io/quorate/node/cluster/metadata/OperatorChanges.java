@@ -245,7 +245,10 @@ final class OperatorChanges {
         }
         Optional<Refusal> tooFew = known.state() == State.ADDED
                 ? Optional.empty()
-                : EnoughNodes.without(node.get(), rest.size(), registry.topics().values());
+                : EnoughNodes.without(node.get(), rest.size(), registry.topics().values())
+                        .or(() -> known.state() == State.ACTIVE
+                                ? reconciler.whyZoneOverflows(registry.topics().values(), rest)
+                                : Optional.empty());
         if (tooFew.isPresent()) {
             request.refuse(tooFew.get());
             return;
@@ -366,6 +369,12 @@ final class OperatorChanges {
     }
 
     private void rebalance(ClusterChange.Rebalance rebalance, Request request) {
+        Optional<Refusal> overflow =
+                reconciler.whyZoneOverflows(registry.topics().values(), reconciler.holders());
+        if (overflow.isPresent()) {
+            request.refuse(overflow.get());
+            return;
+        }
         List<Balance.Move> moves = reconciler.balance().plan(registry.allPartitions());
         List<ClusterChange.Move> reported = new ArrayList<>(moves.size());
         for (Balance.Move move : moves) {

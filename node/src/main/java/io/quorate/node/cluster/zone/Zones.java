@@ -71,6 +71,14 @@ public final class Zones {
         return limit;
     }
 
+    /** Returns how many replicas of a partition the {@link #limit} forces onto this part of the nodes. */
+    public int leastOn(Collection<NodeId> part, Collection<NodeId> nodes, int copies) {
+        List<NodeId> others = new ArrayList<>(nodes);
+        others.removeAll(part);
+        return copies
+                - fill(new ArrayList<>(), others, copies, limit(nodes, copies)).size();
+    }
+
     /** Whether a partition with this many replicas on these nodes can keep its majority without any one zone. */
     public boolean canSurvive(Collection<NodeId> nodes, int copies) {
         return 2 * limit(nodes, copies) < copies;
