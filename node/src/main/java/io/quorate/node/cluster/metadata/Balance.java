@@ -38,8 +38,9 @@ final class Balance {
     private final NavigableMap<NodeId, Integer> preferredLeaders = new TreeMap<>();
 
     private final NavigableMap<Long, PartitionState> partitions = new TreeMap<>();
+    /** Only the partitions for which a move was planned. */
     private final NavigableMap<Long, List<NodeId>> places = new TreeMap<>();
-    /** The groups on each node in {@link #places}, so that a search visits only those of one node. */
+    /** The groups on each node, so that a search visits only those of one node. Empty until the first search. */
     private final Map<NodeId, NavigableSet<Long>> groupsOn = new TreeMap<>();
     /** The last group id that each search has seen. Starting over for every move would take quadratic time. */
     private final Map<Search, Long> searchedTo = new LinkedHashMap<>();
@@ -69,15 +70,15 @@ final class Balance {
     }
 
     private void include(PartitionState partition) {
-        if (partitions.putIfAbsent(partition.groupId(), partition) == null) {
-            place(partition.groupId(), partition.replicas());
-        }
+        partitions.putIfAbsent(partition.groupId(), partition);
     }
 
     private void place(long groupId, List<NodeId> nodes) {
-        places.getOrDefault(groupId, List.of()).forEach(node -> groupsOn(node).remove(groupId));
+        if (!groupsOn.isEmpty()) {
+            nodesOf(groupId).forEach(node -> groupsOn(node).remove(groupId));
+            nodes.forEach(node -> groupsOn(node).add(groupId));
+        }
         places.put(groupId, nodes);
-        nodes.forEach(node -> groupsOn(node).add(groupId));
     }
 
     private NavigableSet<Long> groupsOn(NodeId node) {
@@ -113,7 +114,10 @@ final class Balance {
 
     /** Returns the planned nodes of a partition that is included. */
     private List<NodeId> nodesOf(long groupId) {
-        return Objects.requireNonNull(places.get(groupId));
+        List<NodeId> planned = places.get(groupId);
+        return planned != null
+                ? planned
+                : Objects.requireNonNull(partitions.get(groupId)).replicas();
     }
 
     private String leaderZoneOf(long groupId) {
@@ -182,8 +186,7 @@ final class Balance {
      */
     List<Move> plan(Collection<PartitionState> all) {
         all.forEach(this::include);
-        NavigableMap<Long, List<NodeId>> before = new TreeMap<>(places);
-        before.forEach(this::spread);
+        partitions.keySet().forEach(groupId -> spread(groupId, nodesOf(groupId)));
         boolean hasMoved = true;
         while (hasMoved) {
             searchedTo.clear();
@@ -193,13 +196,10 @@ final class Balance {
                 hasMoved = true;
             }
         }
-        List<Move> moves = new ArrayList<>();
-        before.forEach((groupId, from) -> {
-            if (!nodesOf(groupId).equals(from)) {
-                moves.add(plannedMove(groupId));
-            }
-        });
-        return moves;
+        return places.keySet().stream()
+                .map(this::plannedMove)
+                .filter(move -> !move.to().equals(move.partition().replicas()))
+                .toList();
     }
 
     private void spread(long groupId, List<NodeId> now) {
@@ -264,6 +264,10 @@ final class Balance {
 
     /** Returns the group id of the next match. */
     private Optional<Long> next(Search search) {
+        if (groupsOn.isEmpty()) {
+            partitions.keySet().forEach(groupId -> nodesOf(groupId)
+                    .forEach(node -> groupsOn(node).add(groupId)));
+        }
         for (long groupId : groupsOn(search.from()).tailSet(searchedTo.getOrDefault(search, -1L), false)) {
             List<NodeId> nodes = nodesOf(groupId);
             if (search.matches(nodes) && keepsZones(search, groupId, nodes)) {
@@ -276,9 +280,11 @@ final class Balance {
     }
 
     private static List<NodeId> byCount(NavigableMap<NodeId, Integer> counts, boolean descending) {
-        Comparator<NodeId> byCount = Comparator.comparing(counts::get);
-        List<NodeId> nodes = new ArrayList<>(counts.keySet());
-        nodes.sort((descending ? byCount.reversed() : byCount).thenComparing(node -> node));
-        return nodes;
+        // The sort is stable, so equal counts stay in the order of the ids.
+        Comparator<Map.Entry<NodeId, Integer>> byCount = Map.Entry.comparingByValue();
+        return counts.entrySet().stream()
+                .sorted(descending ? byCount.reversed() : byCount)
+                .map(Map.Entry::getKey)
+                .toList();
     }
 }

@@ -56,9 +56,15 @@ public record TopicState(
             int placement,
             OptionalInt joiningSince) {
         public PartitionState {
-            founders = List.copyOf(founders);
+            // Every node has all partitions in memory, so equal ids and lists are one object.
+            target = shared(target);
+            founders = founders.equals(target) ? target : shared(founders);
             holders = holders.stream().sorted().distinct().toList();
-            target = List.copyOf(target);
+            holders = holders.equals(target) ? target : shared(holders);
+        }
+
+        private static List<NodeId> shared(List<NodeId> members) {
+            return List.of(members.stream().map(MemberId::shared).toArray(NodeId[]::new));
         }
 
         /** Creates a new partition on these nodes. The first is the preferred leader. */
@@ -68,7 +74,7 @@ public record TopicState(
 
         /** Returns the nodes of the target. The first is the preferred leader. */
         public List<NodeId> replicas() {
-            return target.stream().map(MemberId::node).toList();
+            return placement == 0 ? target : target.stream().map(MemberId::node).toList();
         }
 
         /** Returns the newest member on a node. Any older members there have lost their disk. */

@@ -25,7 +25,7 @@ public final class MemberId {
 
     /** The ids of most members. All groups share these objects, so they stay in the processor's caches. */
     private static final NodeId[] USUAL =
-            IntStream.rangeClosed(1, 64).mapToObj(NodeId::new).toArray(NodeId[]::new);
+            IntStream.rangeClosed(1, 256).mapToObj(NodeId::new).toArray(NodeId[]::new);
 
     /** A member of a later tenure, as Raft prints it. */
     private static final Pattern PRINTED = Pattern.compile("\\bn([0-9]{5,10})\\b");
@@ -42,6 +42,11 @@ public final class MemberId {
         }
         int id = tenure << NODE_BITS | node.value();
         return id <= USUAL.length ? USUAL[id - 1] : new NodeId(id);
+    }
+
+    /** Returns an equal id; the shared object, if there is one. */
+    public static NodeId shared(NodeId member) {
+        return member.value() <= USUAL.length ? USUAL[member.value() - 1] : member;
     }
 
     /** The node of a member. A plain node id is returned unchanged. */

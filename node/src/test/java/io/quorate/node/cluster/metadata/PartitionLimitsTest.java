@@ -3,17 +3,24 @@ package io.quorate.node.cluster.metadata;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.management.ThreadMXBean;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.zone.Zones;
 import io.quorate.node.feature.Feature;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -101,6 +108,53 @@ class PartitionLimitsTest {
         assertRefused(
                 "node 1 would hold 12001 replicas",
                 apply(new Change.AlterTopic("t12", 0, TopicSettings.Change.NONE, 1, placed(1, 3, 3), 0)));
+    }
+
+    @Test
+    @DisplayName("finds two small zones overfull, although a partition may avoid either")
+    void twoSmallZones() {
+        found(60, Feature.HIGHEST_LEVEL);
+        fill(25_000, 3, 60);
+        Map<NodeId, String> zones = new TreeMap<>(Map.of(new NodeId(1), "c", new NodeId(2), "d"));
+        IntStream.rangeClosed(3, 60).forEach(id -> zones.put(new NodeId(id), id % 2 == 0 ? "a" : "b"));
+        List<NodeId> nodes = List.copyOf(zones.keySet());
+
+        assertRefused(
+                "zones c, d would hold 25000 replicas on 2 nodes",
+                new Outcome.Refused(EnoughNodes.inZones(registry.topics().values(), nodes, new Zones(zones))
+                        .orElseThrow()));
+        zones.put(new NodeId(3), "d");
+        assertEquals(Optional.empty(), EnoughNodes.inZones(registry.topics().values(), nodes, new Zones(zones)));
+    }
+
+    @Test
+    @DisplayName("plans no moves for even placements, and builds no index of all replicas for that")
+    void evenPlacements() {
+        found(100, Feature.HIGHEST_LEVEL);
+        fill(10_000, 3, 100);
+        Balance balance = new Balance(registry.nodes().keySet(), registry.loads(), Zones.NONE, groupId -> "");
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        List<TopicState.PartitionState> all = registry.allPartitions();
+
+        long before = threads.getCurrentThreadAllocatedBytes();
+        assertEquals(List.of(), balance.plan(all));
+        long each = (threads.getCurrentThreadAllocatedBytes() - before) / all.size();
+
+        assertTrue(each < 500, each + " bytes per partition");
+    }
+
+    @Test
+    @DisplayName("shares the ids and lists of members after it was restored")
+    void sharedMembers() {
+        found(100, Feature.HIGHEST_LEVEL);
+        create(100, 3, 100);
+
+        List<TopicState.PartitionState> restored =
+                RegistryCodec.decode(registry.freeze().encode()).topics().get(0).partitions();
+
+        assertSame(restored.get(90).target(), restored.get(90).founders());
+        assertSame(restored.get(90).target(), restored.get(90).holders());
+        assertSame(restored.get(90).target().get(1), restored.get(91).target().get(0));
     }
 
     @Test
