@@ -440,8 +440,7 @@ final class AdmittedNode {
         }
         metadata.whenCurrent(current -> {
             if (current) {
-                earlier.registryIsCurrent();
-                follower.onRegistryChanged();
+                follower.onRegistryCurrent();
             } else {
                 timers.schedule(Job.REGISTRY_RETRY, REGISTRY_RETRY_MILLIS, this::awaitCurrentRegistry);
             }
@@ -580,21 +579,15 @@ final class AdmittedNode {
         if (!registry().movingGroups().isEmpty()) {
             replicas.driveMembers((groupId, placement) -> {
                 gossip.settled(groupId, placement);
-                noteSettled(groupId, placement);
+                metadata.onSettled(groupId, placement);
             });
-            registry().movingGroups().forEach(groupId -> noteSettled(groupId, leaders.settledPlacement(groupId)));
+            metadata.settleSome(partition -> leaders.settledPlacement(partition.groupId(), partition.holders()));
             metadata.keepUp();
         } else {
             for (InternalTopic internal : InternalTopic.ALL) {
                 registry().topic(internal.topic()).ifPresent(topic -> topic.partitions()
                         .forEach(partition -> replicas.driveGrowth(partition.groupId())));
             }
-        }
-    }
-
-    private void noteSettled(long groupId, int placement) {
-        if (placement > 0) {
-            metadata.onSettled(groupId, placement);
         }
     }
 

@@ -102,10 +102,16 @@ final class RegistryFollower implements MetadataService.Listener {
         afterChange.run();
     }
 
+    /** Looks at all partitions again, because the replicas without a log have waited for this. */
+    void onRegistryCurrent() {
+        earlier.registryIsCurrent();
+        followed.clear();
+        onRegistryChanged();
+    }
+
     /** Passes on only the partitions that have changed. */
     private void follow(TopicState topic) {
-        // Until the registry is current some replicas must wait, so every call has to look at them again.
-        TopicState before = earlier.isRegistryCurrent() ? followed.put(topic.name(), topic) : null;
+        TopicState before = followed.put(topic.name(), topic);
         if (topic.equals(before)) {
             return;
         }
@@ -141,7 +147,7 @@ final class RegistryFollower implements MetadataService.Listener {
         }
         replicas.want(new LocalReplicas.Wanted(
                 new GroupName(partition.groupId(), topic.name(), number),
-                shared(member.get()),
+                MemberId.shared(member.get()),
                 shared(partition.founders(), 0),
                 shared(partition.target(), partition.placement()),
                 partition.placement(),
@@ -156,12 +162,7 @@ final class RegistryFollower implements MetadataService.Listener {
         }
         return memberships.computeIfAbsent(
                 new Members(voters, version),
-                first -> new Membership(
-                        voters.stream().map(RegistryFollower::shared).toList(), version));
-    }
-
-    private static NodeId shared(NodeId member) {
-        return MemberId.of(MemberId.node(member), MemberId.tenure(member));
+                first -> new Membership(voters.stream().map(MemberId::shared).toList(), version));
     }
 
     private OptionalInt leftAt(long groupId) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.leaders;
 
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.replica.TickedReplicas;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.TermLimits;
@@ -154,13 +155,13 @@ public final class Leaders implements TickedReplicas.LeaderLists {
     }
 
     /**
-     * Returns the highest placement whose members the group has committed; 0 if none is known. Every list counts, since
-     * a replica that is being removed may know a later generation that never gets a leader.
+     * Returns the highest placement whose members the group has committed; 0 if none is known. The list of every holder
+     * counts, since a replica that is being removed may know a later generation that never gets a leader.
      */
-    public int settledPlacement(long groupId) {
+    public int settledPlacement(long groupId, List<NodeId> holders) {
         int highest = 0;
-        for (Peer peer : byNode.values()) {
-            PeerMessage.Leadership told = peer.list.get(groupId);
+        for (NodeId member : holders) {
+            PeerMessage.Leadership told = peer(MemberId.node(member)).list.get(groupId);
             highest = told == null ? highest : Math.max(highest, told.placement());
         }
         return highest;

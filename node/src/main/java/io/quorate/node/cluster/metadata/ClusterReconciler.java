@@ -29,6 +29,7 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +42,9 @@ import org.slf4j.LoggerFactory;
  */
 final class ClusterReconciler {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterReconciler.class);
+
+    /** A readmission makes thousands of partitions move at once, and a recovery all of them. */
+    private static final int SETTLE_SLICE = 1_000;
 
     /** Proposes a change on this leader and reports its outcome. */
     interface Proposer extends BiConsumer<Change, Consumer<Outcome>> {}
@@ -55,8 +59,8 @@ final class ClusterReconciler {
 
     /** The changes that the reconciler has proposed on its own and that have no outcome yet. */
     private final Set<Change> underWay = new LinkedHashSet<>();
-    /** By group id: the highest placement version that the group's leader has reported as complete. */
-    private final SortedMap<Long, Integer> settled = new TreeMap<>();
+    /** The group id at which {@link #settleSome} goes on. */
+    private long nextToSettle;
 
     private final SortedMap<NodeId, NodeId> successors = new TreeMap<>();
     /** By leaving node: the groups that it had at the last search, and whose move has not been seen since. */
@@ -84,7 +88,22 @@ final class ClusterReconciler {
 
     /** Called when a group's leader reports that the group has the members of this placement. */
     void onSettled(long groupId, int placement) {
-        settled.merge(groupId, placement, Math::max);
+        if (registry.movingGroups().contains(groupId)
+                && registry.partition(groupId).orElseThrow().placement() == placement) {
+            propose(new Change.SettlePartition(groupId, placement));
+        }
+    }
+
+    /** Looks at the next of the moving partitions, and begins again after the last. */
+    void settleSome(ToIntFunction<PartitionState> reported) {
+        List<Long> slice = new ArrayList<>();
+        Iterator<Long> rest = registry.movingGroups().tailSet(nextToSettle).iterator();
+        while (rest.hasNext() && slice.size() < SETTLE_SLICE) {
+            slice.add(rest.next());
+        }
+        nextToSettle = rest.hasNext() ? rest.next() : 0;
+        slice.forEach(groupId -> onSettled(
+                groupId, reported.applyAsInt(registry.partition(groupId).orElseThrow())));
     }
 
     /** Drops pending work. Called when this node gains or loses the leadership. */
@@ -100,7 +119,6 @@ final class ClusterReconciler {
     void run() {
         register();
         admitAddedNodes();
-        settle();
         resize();
         drain();
         rebalance();
@@ -203,17 +221,6 @@ final class ClusterReconciler {
     }
 
     // ---- replicas
-
-    private void settle() {
-        for (long groupId : List.copyOf(registry.movingGroups())) {
-            int placement = registry.partition(groupId).orElseThrow().placement();
-            if (settled.getOrDefault(groupId, -1) == placement) {
-                propose(new Change.SettlePartition(groupId, placement));
-            }
-        }
-        // Leaders repeat their reports, so only those of current moves are kept.
-        settled.keySet().retainAll(registry.movingGroups());
-    }
 
     /** Gives each partition the number of replicas of its topic. That of internal topics follows the cluster's size. */
     private void resize() {

@@ -42,6 +42,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 
 /**
  * Runs the metadata group on this node. It holds the registry and, on the leader, proposes changes to it.
@@ -444,7 +445,20 @@ public final class MetadataService implements ReplicaListener {
 
     /** Called when a group's leader reports that the group has the members of this placement. */
     public void onSettled(long groupId, int placement) {
-        reconciler.onSettled(groupId, placement);
+        if (replica.isReadyLeader()) {
+            reconciler.onSettled(groupId, placement);
+        }
+    }
+
+    /**
+     * Lets the leader look at the next moves that may be complete. Call it regularly.
+     *
+     * @param reported returns the placement that a partition's leader reports as complete
+     */
+    public void settleSome(ToIntFunction<TopicState.PartitionState> reported) {
+        if (replica.isReadyLeader()) {
+            reconciler.settleSome(reported);
+        }
     }
 
     /** Starts a change that an operator has requested. */

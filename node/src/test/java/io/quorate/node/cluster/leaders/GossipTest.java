@@ -116,7 +116,7 @@ class GossipTest {
         assertTrue(deliver());
         assertEquals(List.of(7L, 8L), ended);
         assertEquals(Optional.empty(), heard.of(7).leader());
-        assertEquals(4, heard.settledPlacement(9));
+        assertEquals(4, heard.settledPlacement(9, List.of(SELF)));
         assertEquals("....................", next(20));
     }
 

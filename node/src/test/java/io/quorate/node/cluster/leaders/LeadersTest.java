@@ -3,6 +3,7 @@ package io.quorate.node.cluster.leaders;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.PeerMessage.Leadership;
 import io.quorate.raft.log.NodeId;
@@ -47,7 +48,7 @@ class LeadersTest {
         list(N1, new Leadership(GROUP, 5, 3));
 
         holds("nobody in 6");
-        assertEquals(3, leaders.settledPlacement(GROUP));
+        assertEquals(3, leaders.settledPlacement(GROUP, List.of(N2, MemberId.of(N1, 2))));
     }
 
     @Test
