@@ -5,7 +5,9 @@ import io.quorate.node.seam.Clock;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.raft.Prng;
 import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class VirtualLoop implements EventLoop {
     /** A timer that has fired but still waits for its turn can be cancelled as well, as on a real loop. */
-    private static final class VirtualTimer implements Timer, Runnable {
+    private final class VirtualTimer implements Timer, Runnable {
         private @Nullable Runnable task;
         private VirtualTime.@Nullable Event event;
 
@@ -26,6 +28,7 @@ public final class VirtualLoop implements EventLoop {
         @Override
         public void cancel() {
             task = null;
+            pending.remove(this);
             if (event != null) {
                 event.cancel();
             }
@@ -33,6 +36,7 @@ public final class VirtualLoop implements EventLoop {
 
         @Override
         public void run() {
+            pending.remove(this);
             if (task != null) {
                 task.run();
             }
@@ -47,6 +51,7 @@ public final class VirtualLoop implements EventLoop {
     private final String label;
     private final String timerLabel;
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+    private final Set<VirtualTimer> pending = new LinkedHashSet<>();
     /** Collects new tasks after {@link #holdBack}; otherwise null. */
     private @Nullable List<Runnable> heldBack;
 
@@ -88,6 +93,7 @@ public final class VirtualLoop implements EventLoop {
     @Override
     public Timer schedule(long delayNanos, Runnable task) {
         VirtualTimer timer = new VirtualTimer(task);
+        pending.add(timer);
         timer.event = time.schedule(clock.toTrueNanos(delayNanos), timerLabel, () -> execute(timer));
         return timer;
     }
@@ -124,6 +130,8 @@ public final class VirtualLoop implements EventLoop {
     public void kill() {
         dead = true;
         tasks.clear();
+        // A late timer would keep all objects of the dead process in memory.
+        pending.forEach(timer -> timer.task = null);
     }
 
     private void scheduleTurn() {
