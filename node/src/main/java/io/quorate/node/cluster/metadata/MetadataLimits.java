@@ -25,7 +25,7 @@ public final class MetadataLimits {
     /** The voters of the registry in a larger cluster, unless a topic has more replicas. */
     public static final int VOTERS = 5;
 
-    static final int PARTITIONS_PER_NODE = 500;
+    static final int PARTITIONS_PER_NODE = 2_000;
     /** Of the largest cluster. */
     public static final int MAX_PARTITIONS = PARTITIONS_PER_NODE * MAX_NODES;
 

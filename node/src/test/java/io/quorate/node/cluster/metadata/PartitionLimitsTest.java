@@ -78,8 +78,8 @@ class PartitionLimitsTest {
     }
 
     @ParameterizedTest(name = "{0} nodes at level {1}")
-    @CsvSource({"9, 2, 12000, ;", "30, 1, 12000, ' until'", "30, 2, 15000, ;", "100, 2, 50000, ;"})
-    @DisplayName("takes 12,000 partitions, or 500 for each node")
+    @CsvSource({"5, 2, 12000, ;", "30, 1, 12000, ' until'", "9, 2, 18000, ;", "100, 2, 200000, ;"})
+    @DisplayName("takes 12,000 partitions, or 2,000 for each node")
     void byNodes(int nodes, int level, int limit, String rest) {
         found(nodes, level);
         fill(limit, 3, nodes);
