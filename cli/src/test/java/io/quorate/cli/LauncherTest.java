@@ -74,6 +74,13 @@ class LauncherTest {
         assertTrue(run(Map.of("QUORATE_HEAP", text), "server").lines().contains(option));
     }
 
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({"cluster,-Xmx2g", "explain,-Xmx2g", "recover,-Xmx2g", "support,-Xmx2g", "read,-Xmx512m"})
+    @DisplayName("allows a larger heap to the commands that hold the state of every replica")
+    void heapOfCommand(String verb, String option) throws Exception {
+        assertTrue(run(Map.of(), verb).lines().contains(option));
+    }
+
     @ParameterizedTest
     @CsvSource({"lots", "1.5GiB", "GiB", "512 parsecs"})
     @DisplayName("refuses an invalid heap size itself, before it starts Java")

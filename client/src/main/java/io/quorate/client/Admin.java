@@ -121,7 +121,8 @@ public interface Admin {
 
     /**
      * Asks every node for its own view, and returns the answers ordered by node id. Asks the nodes that the client
-     * knows, and those that they name.
+     * knows, and those that they name. If the partitions times the nodes exceed 150,000, the views share the topics of
+     * the node with the newest registry.
      */
     List<NodeAnswer> describeNodes();
 

@@ -237,6 +237,44 @@ class AdminTest {
                         .toList());
     }
 
+    /** Has more nodes than a client asks at the same time. */
+    private void connectToLargeCluster(int failingDescriptions) {
+        cluster.close();
+        cluster = new FakeCluster(20, 2);
+        connect(PATIENCE, 1);
+        client.admin().describeCluster();
+        synchronized (cluster) {
+            cluster.large = true;
+            cluster.failingDescriptions = failingDescriptions;
+        }
+    }
+
+    @Test
+    @DisplayName("gets the views of all nodes of a large cluster, with the topics of the first that sends them")
+    void describeManyNodes() {
+        connectToLargeCluster(1);
+
+        List<NodeAnswer> answers = client.admin().describeNodes();
+
+        assertEquals(20, answers.stream().map(NodeAnswer::nodeId).distinct().count());
+        assertEquals(
+                19,
+                answers.stream()
+                        .flatMap(answer -> answer.view().stream())
+                        .filter(view -> view.topics().size() == 1)
+                        .count());
+        assertEquals(2, cluster.count("AllTopics"));
+    }
+
+    @Test
+    @DisplayName("fails if three nodes of a large cluster do not send the topics")
+    void describeManyNodesWithoutTopics() {
+        connectToLargeCluster(20);
+
+        assertThrows(QuorateException.class, () -> client.admin().describeNodes());
+        assertEquals(3, cluster.count("AllTopics"));
+    }
+
     @Test
     @DisplayName("asks a single node by its address")
     void describeOne() {

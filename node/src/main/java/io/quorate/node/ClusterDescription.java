@@ -113,6 +113,10 @@ final class ClusterDescription {
         return view(metadata.registry().topics().values(), replicas.views());
     }
 
+    ClusterView viewWithoutTopics() {
+        return view(List.of(), replicas.views());
+    }
+
     /** Leaves out the local groups and all other topics. */
     ClusterView viewOf(String topic) {
         return view(metadata.registry().topic(topic).stream().toList(), List.of());

@@ -351,6 +351,11 @@ final class RequestRouter implements NodeApi {
     }
 
     @Override
+    public ClusterView viewWithoutTopics() {
+        return loop.call(description::viewWithoutTopics);
+    }
+
+    @Override
     public List<ClusterView.TopicView> topics() {
         return loop.call(description::topics);
     }

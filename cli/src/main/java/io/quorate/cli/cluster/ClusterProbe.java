@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.stub.StreamObserver;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
@@ -28,6 +30,8 @@ import io.quorate.v1.User;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,8 +48,29 @@ import java.util.function.Consumer;
  * differences between nodes. Keeps its connections. Not thread-safe.
  */
 public final class ClusterProbe implements AutoCloseable {
-    /** After the first answer, the other nodes have this long. */
+    /** After an answer, the other nodes have this long for the next one. */
     private static final long OTHERS_NANOS = 1_000_000_000L;
+
+    /** Added for each node that is asked, because this process pauses to collect the garbage of many answers. */
+    private static final long NANOS_PER_NODE = 20_000_000L;
+
+    /** All nodes together send up to this many partitions, which take 20 MB here. Nine nodes with 12,000 stay below. */
+    private static final DescribeClusterRequest SURVEY =
+            DescribeClusterRequest.newBuilder().setSurveyLimit(150_000).build();
+
+    private static final DescribeClusterRequest ONLY_NODES =
+            DescribeClusterRequest.newBuilder().setOnlyTopic("").build();
+
+    /** So many nodes of a large cluster are asked for the topics, one after the other, until one answers. */
+    private static final int SOURCES_OF_TOPICS = 3;
+
+    /** The last in this order knows the topics and their leaders best. */
+    private static final Comparator<DescribeClusterResponse> KNOWLEDGE = Comparator.comparingLong(
+                    (DescribeClusterResponse answer) -> answer.getMetadata().getGeneration())
+            .thenComparingLong(answer -> answer.getMetadata().getAppliedIndex())
+            .thenComparingLong(answer -> answer.getNodesList().stream()
+                    .filter(node -> node.getState() == NodeState.NODE_STATE_UP)
+                    .count());
 
     /** A secured node gives this reason until it has learnt the users. */
     private static final String NOT_READY = "NO_LEADER";
@@ -60,6 +85,9 @@ public final class ClusterProbe implements AutoCloseable {
 
     /** By address: why the last question did not reach a node there. */
     private final Map<String, String> failures = new TreeMap<>();
+
+    /** By node id: the address at which the node has described the cluster. */
+    private final Map<Integer, String> reachedAt = new TreeMap<>();
 
     private final Consumer<String> warnings;
 
@@ -76,18 +104,60 @@ public final class ClusterProbe implements AutoCloseable {
 
     /**
      * Asks all nodes at these addresses at once, and returns their answers by node id. Nodes that do not answer in time
-     * are left out.
+     * are left out. In a large cluster, only one answer has the topics.
      *
      * <p>A running node answers in milliseconds, a stopped process never. So only the first answer may take all of
      * {@code patience}.
      */
     public Map<Integer, DescribeClusterResponse> ask(Collection<String> addresses, Duration patience) {
+        return withTopics(describe(addresses, SURVEY, patience), patience);
+    }
+
+    /** Like {@link #ask}, but the answers may lack the topics and the local groups. */
+    public Map<Integer, DescribeClusterResponse> askAboutNodes(Collection<String> addresses, Duration patience) {
+        return describe(addresses, ONLY_NODES, patience);
+    }
+
+    private Map<Integer, DescribeClusterResponse> describe(
+            Collection<String> addresses, DescribeClusterRequest request, Duration patience) {
         Map<Integer, DescribeClusterResponse> answers = new TreeMap<>();
-        DescribeClusterRequest request = DescribeClusterRequest.getDefaultInstance();
         this.<DescribeClusterResponse>askEach(
                         addresses, patience, (stub, result) -> stub.describeCluster(request, result))
-                .forEach(answer -> answers.put(answer.getNodeId(), answer));
+                .forEach((address, answer) -> {
+                    answers.put(answer.getNodeId(), answer);
+                    reachedAt.put(answer.getNodeId(), address);
+                });
         return answers;
+    }
+
+    /** @throws CliException if nodes have left out the topics and do not send them, which would look like no topics */
+    private Map<Integer, DescribeClusterResponse> withTopics(
+            Map<Integer, DescribeClusterResponse> answers, Duration patience) {
+        List<String> sources = answers.values().stream()
+                .filter(DescribeClusterResponse::getTopicsLeftOut)
+                .sorted(KNOWLEDGE.reversed())
+                .limit(SOURCES_OF_TOPICS)
+                .map(answer -> requireNonNull(reachedAt.get(answer.getNodeId())))
+                .toList();
+        if (sources.isEmpty()) {
+            return answers;
+        }
+        for (String source : sources) {
+            Map<Integer, DescribeClusterResponse> whole =
+                    describe(List.of(source), DescribeClusterRequest.getDefaultInstance(), patience);
+            // A node that has restarted meanwhile knows no topic yet.
+            if (whole.values().stream().anyMatch(answer -> answer.getTopicsCount() > 0)) {
+                answers.putAll(whole);
+                return answers;
+            }
+        }
+        checkNotRefused();
+        throw new CliException(
+                ExitCode.UNAVAILABLE,
+                "UNAVAILABLE",
+                "the nodes at " + String.join(", ", sources) + " have answered, but then did not send the topics",
+                "try again, with a longer --timeout",
+                null);
     }
 
     /**
@@ -98,17 +168,17 @@ public final class ClusterProbe implements AutoCloseable {
             Collection<String> addresses, ListEventsRequest request, Duration patience) {
         Map<Integer, ListEventsResponse> answers = new TreeMap<>();
         this.<ListEventsResponse>askEach(addresses, patience, (stub, result) -> stub.listEvents(request, result))
-                .forEach(answer -> answers.put(answer.getNodeId(), answer));
+                .forEach((address, answer) -> answers.put(answer.getNodeId(), answer));
         return answers;
     }
 
     /** The names of the consumer groups, from the first node that answers; none if no node does. */
     public List<String> groups(Collection<String> addresses, Duration patience) {
-        List<ListGroupsResponse> answers =
+        Map<String, ListGroupsResponse> answers =
                 askEach(addresses, patience, (stub, result) -> GroupServiceGrpc.newStub(stub.getChannel())
                         .withDeadline(stub.getCallOptions().getDeadline())
                         .listGroups(ListGroupsRequest.getDefaultInstance(), result));
-        return answers.stream()
+        return answers.values().stream()
                 .limit(1)
                 .flatMap(answer -> answer.getGroupsList().stream())
                 .map(ConsumerGroup::getName)
@@ -117,26 +187,29 @@ public final class ClusterProbe implements AutoCloseable {
 
     /** As {@link #groups}, for users. */
     public List<String> users(Collection<String> addresses, Duration patience) {
-        List<ListUsersResponse> answers =
+        Map<String, ListUsersResponse> answers =
                 askEach(addresses, patience, (stub, result) -> SecurityServiceGrpc.newStub(stub.getChannel())
                         .withDeadline(stub.getCallOptions().getDeadline())
                         .listUsers(ListUsersRequest.getDefaultInstance(), result));
-        return answers.stream()
+        return answers.values().stream()
                 .limit(1)
                 .flatMap(answer -> answer.getUsersList().stream())
                 .map(User::getName)
                 .toList();
     }
 
-    /** Asks a node again while the user's quota is used up there, as the client library would. */
-    private <T> List<T> askEach(
+    /**
+     * Returns the answers by address, in the order of their arrival. Asks a node again while the user's quota is used
+     * up there, as the client library would.
+     */
+    private <T> Map<String, T> askEach(
             Collection<String> addresses, Duration patience, BiConsumer<ClusterServiceStub, StreamObserver<T>> call) {
         long start = System.nanoTime();
-        List<T> answers = askOnce(addresses, patience, call);
+        Map<String, T> answers = askOnce(addresses, patience, call);
         while (addresses.stream().anyMatch(this::isOverQuota)
                 && patience.minusNanos(System.nanoTime() - start).toMillis() > QUOTA_PAUSE_MILLIS) {
             Pause.millis(QUOTA_PAUSE_MILLIS);
-            answers.addAll(askOnce(addresses.stream().filter(this::isOverQuota).toList(), patience, call));
+            answers.putAll(askOnce(addresses.stream().filter(this::isOverQuota).toList(), patience, call));
         }
         return answers;
     }
@@ -146,24 +219,23 @@ public final class ClusterProbe implements AutoCloseable {
         return refusal != null && refusal.reason().equals("QUOTA_EXCEEDED");
     }
 
-    private <T> List<T> askOnce(
+    private <T> Map<String, T> askOnce(
             Collection<String> addresses, Duration patience, BiConsumer<ClusterServiceStub, StreamObserver<T>> call) {
-        BlockingQueue<Optional<T>> results = new LinkedBlockingQueue<>();
+        BlockingQueue<Optional<Map.Entry<String, T>>> results = new LinkedBlockingQueue<>();
         Map<String, Throwable> errors = new ConcurrentHashMap<>();
         for (String address : addresses) {
             ClusterServiceStub stub = ClusterServiceGrpc.newStub(channels.to(address))
                     .withDeadlineAfter(patience.toNanos(), TimeUnit.NANOSECONDS);
-            call.accept(stub, new Result<>(results, error -> errors.put(address, error)));
+            call.accept(stub, new Result<>(address, results, error -> errors.put(address, error)));
         }
-        List<T> answers = new ArrayList<>();
-        long deadline = System.nanoTime() + patience.toNanos();
+        Map<String, T> answers = new LinkedHashMap<>();
+        long end = System.nanoTime() + patience.toNanos();
+        long deadline = end;
         for (int i = 0; i < addresses.size(); i++) {
-            Optional<T> result = await(results, deadline - System.nanoTime());
+            Optional<Map.Entry<String, T>> result = await(results, deadline - System.nanoTime());
             if (result.isPresent()) {
-                if (answers.isEmpty()) {
-                    deadline = Math.min(deadline, System.nanoTime() + OTHERS_NANOS);
-                }
-                answers.add(result.get());
+                deadline = Math.min(end, System.nanoTime() + OTHERS_NANOS + NANOS_PER_NODE * addresses.size());
+                answers.put(result.get().getKey(), result.get().getValue());
             }
         }
         addresses.forEach(refusals::remove);
@@ -201,12 +273,24 @@ public final class ClusterProbe implements AutoCloseable {
     }
 
     /**
-     * Asks every node of the cluster, found through any of them. Returns the answers by node id.
+     * Asks every node of the cluster, found through any of them. Returns the answers by node id. In a large cluster,
+     * only one of them has the topics.
      *
      * @throws CliException if no node answers
      */
     public Map<Integer, DescribeClusterResponse> answers(List<String> bootstrap, Duration patience) {
-        Map<Integer, DescribeClusterResponse> answers = ask(bootstrap, patience);
+        return withTopics(askAll(bootstrap, SURVEY, patience), patience);
+    }
+
+    /** Like {@link #answers}, but the answers may lack the topics and the local groups. */
+    public Map<Integer, DescribeClusterResponse> answersAboutNodes(List<String> bootstrap, Duration patience) {
+        return askAll(bootstrap, ONLY_NODES, patience);
+    }
+
+    private Map<Integer, DescribeClusterResponse> askAll(
+            List<String> bootstrap, DescribeClusterRequest ofOthers, Duration patience) {
+        // The mode observe does not report the missing right of a user who asks for no topic.
+        Map<Integer, DescribeClusterResponse> answers = describe(bootstrap, SURVEY, patience);
         if (answers.isEmpty()) {
             checkNotRefused();
             throw new CliException(
@@ -238,7 +322,7 @@ public final class ClusterProbe implements AutoCloseable {
                 others.add(address);
             }
         }
-        answers.putAll(ask(others, patience));
+        answers.putAll(describe(others, ofOthers, patience));
         for (Node node : nodes) {
             String address = addressOf(node);
             if (node.getState() == NodeState.NODE_STATE_UP
@@ -283,11 +367,12 @@ public final class ClusterProbe implements AutoCloseable {
     }
 
     /** Puts one answer into the queue; an empty one if the node failed. */
-    private record Result<T>(BlockingQueue<Optional<T>> results, Consumer<Throwable> errors)
+    private record Result<T>(
+            String address, BlockingQueue<Optional<Map.Entry<String, T>>> results, Consumer<Throwable> errors)
             implements StreamObserver<T> {
         @Override
         public void onNext(T answer) {
-            results.add(Optional.of(answer));
+            results.add(Optional.of(Map.entry(address, answer)));
         }
 
         @Override

@@ -99,7 +99,7 @@ public final class HealthVerb extends Verb {
     /** A node that stays out says why, unless it asks for a login first. */
     private static String whyNotReady(String node, ClientConfig config) {
         try (ClusterProbe probe = new ClusterProbe(config)) {
-            return probe.ask(List.of(node), REASON_PATIENCE).values().stream()
+            return probe.askAboutNodes(List.of(node), REASON_PATIENCE).values().stream()
                     .map(DescribeClusterResponse::getMetadata)
                     .filter(registry -> registry.getRole() == ReplicaRole.REPLICA_ROLE_FAILED)
                     .map(registry -> TextBytes.printable(registry.getFailure()))

@@ -19,6 +19,7 @@ import io.quorate.node.cluster.diagnosis.ZoneDiagnosis;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.v1.Clock;
 import io.quorate.v1.DescribeClusterResponse;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -44,13 +45,8 @@ public final class StatusVerb extends ClientVerb {
 
     @Override
     public Integer call() {
-        Collection<DescribeClusterResponse> answers;
-        List<String> warnings;
-        try (ClusterProbe probe = new ClusterProbe(clientConfig(), terminal()::error)) {
-            answers = probe.answers(bootstrap().addresses(), timeout()).values();
-            warnings = SecurityWarnings.of(answers, probe);
-        }
-        ClusterSnapshot cluster = ClusterSnapshot.of(answers);
+        List<String> warnings = new ArrayList<>();
+        ClusterSnapshot cluster = ask(warnings);
         Health health = Health.of(cluster);
         OutputFormat chosen = output.format(terminal());
         if (chosen == OutputFormat.JSON) {
@@ -64,6 +60,16 @@ public final class StatusVerb extends ClientVerb {
             terminal().say(health.sentence());
         }
         return health.level() == Health.Level.HEALTHY ? ExitCode.OK : ExitCode.UNHEALTHY;
+    }
+
+    /** Keeps no answer, because those of a large cluster fill half of the heap. */
+    private ClusterSnapshot ask(List<String> warnings) {
+        try (ClusterProbe probe = new ClusterProbe(clientConfig(), terminal()::error)) {
+            Collection<DescribeClusterResponse> answers =
+                    probe.answers(bootstrap().addresses(), timeout()).values();
+            warnings.addAll(SecurityWarnings.of(answers, probe));
+            return ClusterSnapshot.of(answers);
+        }
     }
 
     /** The output as JSON, which a support bundle has too. */
@@ -194,12 +200,22 @@ public final class StatusVerb extends ClientVerb {
                     "featureLevel", cluster.upgrade().known().get(node.id())));
             nodes.add(object);
         }
-        List<Object> partitions = new ArrayList<>();
-        for (GroupView partition : cluster.partitions()) {
-            Map<String, Object> object = Json.object("topic", partition.topic(), "partition", partition.partition());
-            object.putAll(groupJson(partition));
-            partitions.add(object);
-        }
+        // The objects of all partitions would take 1 KB each, so they are made while they are written.
+        List<Object> partitions = new AbstractList<>() {
+            @Override
+            public Object get(int place) {
+                GroupView partition = cluster.partitions().get(place);
+                Map<String, Object> object =
+                        Json.object("topic", partition.topic(), "partition", partition.partition());
+                object.putAll(groupJson(partition));
+                return object;
+            }
+
+            @Override
+            public int size() {
+                return cluster.partitions().size();
+            }
+        };
         return Json.object(
                 "clusterId", cluster.clusterId(),
                 "version", cluster.version(),

@@ -230,7 +230,7 @@ public final class EventsVerb extends ClientVerb {
     private Map<Integer, String> addresses(ClusterProbe probe) {
         Map<Integer, String> addresses = new LinkedHashMap<>();
         for (DescribeClusterResponse answer :
-                probe.answers(bootstrap().addresses(), timeout()).values()) {
+                probe.answersAboutNodes(bootstrap().addresses(), timeout()).values()) {
             for (Node each : answer.getNodesList()) {
                 if (!each.getClientAddress().isEmpty() && (node == null || node == each.getNodeId())) {
                     addresses.putIfAbsent(each.getNodeId(), probe.addressOf(each));

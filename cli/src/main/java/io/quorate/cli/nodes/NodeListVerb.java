@@ -10,6 +10,7 @@ import io.quorate.cli.output.Json;
 import io.quorate.cli.output.OutputFormat;
 import io.quorate.cli.output.Table;
 import io.quorate.cli.output.TableOutput;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -32,7 +33,9 @@ final class NodeListVerb extends ClientVerb {
     public Integer call() {
         List<NodeView> nodes;
         try (ClusterProbe probe = new ClusterProbe(clientConfig(), terminal()::error)) {
-            nodes = probe.snapshot(bootstrap().addresses(), timeout()).nodes();
+            nodes = ClusterSnapshot.of(probe.answersAboutNodes(bootstrap().addresses(), timeout())
+                            .values())
+                    .nodes();
         }
         OutputFormat chosen = output.format(terminal());
         if (chosen == OutputFormat.JSON) {

@@ -71,7 +71,7 @@ final class SecurityStatusVerb extends AdminVerb {
     private Collection<DescribeClusterResponse> nodes(ClusterProbe probe) {
         try {
             Map<Integer, DescribeClusterResponse> answers =
-                    probe.answers(bootstrap().addresses(), timeout());
+                    probe.answersAboutNodes(bootstrap().addresses(), timeout());
             ClusterSnapshot.of(answers.values()).nodes().stream()
                     .filter(node -> !answers.containsKey(node.id()))
                     .forEach(node -> terminal().error("note: node " + node.id() + " does not answer, and is left out"));

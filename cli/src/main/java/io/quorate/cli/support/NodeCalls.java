@@ -71,8 +71,10 @@ final class NodeCalls implements AutoCloseable {
     private boolean isAt(int node, String address) {
         String what = "all but the view of node " + node;
         String clusterId = requireNonNull(views.get(node)).getClusterId();
-        DescribeClusterRequest request =
-                DescribeClusterRequest.newBuilder().setLocal(true).build();
+        DescribeClusterRequest request = DescribeClusterRequest.newBuilder()
+                .setLocal(true)
+                .setOnlyTopic("")
+                .build();
         return call(node, address, what, ClusterServiceGrpc.getDescribeClusterMethod(), request)
                 .flatMap(found ->
                         found.getNodeId() == node && found.getClusterId().equals(clusterId)

@@ -112,6 +112,10 @@ public final class FakeCluster implements AutoCloseable {
     public int maxBatchBytes = 1 << 20;
 
     public boolean topicExists = true;
+    /** The nodes answer as if the cluster exceeded every {@code survey_limit}. */
+    public boolean large;
+    /** So many whole descriptions of a large cluster fail. */
+    public int failingDescriptions;
 
     final IntFunction<List<BindableService>> services;
 

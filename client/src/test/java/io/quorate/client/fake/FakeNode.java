@@ -252,9 +252,22 @@ public final class FakeNode {
 
         @Override
         public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> responses) {
-            if (!refused("DescribeCluster", responses)) {
-                answer(responses, cluster.describe(id));
+            if (refused("DescribeCluster", responses)) {
+                return;
             }
+            DescribeClusterResponse.Builder view = cluster.describe(id).toBuilder();
+            synchronized (cluster) {
+                if (cluster.large && request.hasSurveyLimit()) {
+                    view.clearTopics().setTopicsLeftOut(true);
+                } else if (cluster.large) {
+                    cluster.note("AllTopics@" + id);
+                    if (cluster.failingDescriptions-- > 0) {
+                        responses.onError(Status.UNAVAILABLE.asRuntimeException());
+                        return;
+                    }
+                }
+            }
+            answer(responses, view.build());
         }
     }
 

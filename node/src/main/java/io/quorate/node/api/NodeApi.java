@@ -158,6 +158,11 @@ public interface NodeApi {
         return new OwnView(view(), List.of(), 0, 0);
     }
 
+    /** Like {@link #view()}, but a node that has a {@link #topology()} leaves out all topics. */
+    default ClusterView viewWithoutTopics() {
+        return view();
+    }
+
     /** Returns the topics of {@link #view()}, and spares the work for the rest. */
     default List<ClusterView.TopicView> topics() {
         return view().topics();

@@ -13,11 +13,14 @@ import io.quorate.client.ClientConfig;
 import io.quorate.client.Tls;
 import io.quorate.wire.Forwarding;
 import io.quorate.wire.GrpcTarget;
+import io.quorate.wire.RecordBatch;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /** The one place that sets up channels to nodes. A channel gets credentials only together with TLS. Thread-safe. */
 public final class Dialer implements AutoCloseable {
+    private static final int MAX_MESSAGE_BYTES = RecordBatch.MAX_BYTES + (1 << 20);
+
     private final Optional<Keyring> keyring;
     private final Optional<String> serverName;
     private final boolean forwarding;
@@ -46,7 +49,7 @@ public final class Dialer implements AutoCloseable {
     }
 
     /**
-     * Prepares a channel. The caller adds its limits and threads.
+     * Prepares a channel. The caller adds its other limits and its threads.
      *
      * @param callbacks runs the listeners of calls
      */
@@ -59,6 +62,7 @@ public final class Dialer implements AutoCloseable {
     private NettyChannelBuilder to(HostAndPort address, String wish, Executor callbacks) {
         NettyChannelBuilder builder = NettyChannelBuilder.forTarget(GrpcTarget.of(address.toString()))
                 .executor(callbacks)
+                .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .disableServiceConfigLookUp()
                 .intercept(new ForwardingWish(wish))
                 // The JVM may be told to use a proxy for web pages. It leads to no node.

@@ -11,7 +11,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
-import io.quorate.wire.RecordBatch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +45,6 @@ final class NodeChannels {
     /** The window of connections for requests and append sessions, whose responses are small. */
     private static final int WINDOW_BYTES = 8 << 20;
 
-    private static final int MAX_MESSAGE_BYTES = RecordBatch.MAX_BYTES + (1 << 20);
     private static final long KEEP_ALIVE_SECONDS = 20;
     /** Shorter than the time after which firewalls silently drop idle connections. */
     private static final Duration LONGEST_IDLE = Duration.ofSeconds(20);
@@ -172,7 +170,6 @@ final class NodeChannels {
                 // the node in time.
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                 .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BYTES)
-                .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .flowControlWindow(windowBytes)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_SECONDS / 2, TimeUnit.SECONDS)

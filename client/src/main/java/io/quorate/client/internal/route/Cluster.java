@@ -69,7 +69,7 @@ public final class Cluster {
     private record PartitionKey(String topic, int partition) {}
 
     /** At most this many nodes are asked at the same time. */
-    private static final int MAX_CANDIDATES = 16;
+    public static final int MAX_CANDIDATES = 16;
 
     private final ClientLoop loop;
     private final Dialer dialer;
@@ -162,6 +162,12 @@ public final class Cluster {
      * answered yet.
      */
     public List<NodeConnection> candidates() {
+        List<NodeConnection> candidates = allNodes();
+        return candidates.size() > MAX_CANDIDATES ? candidates.subList(0, MAX_CANDIDATES) : candidates;
+    }
+
+    /** Like {@link #candidates}, without a limit. */
+    public List<NodeConnection> allNodes() {
         List<NodeConnection> candidates = new ArrayList<>();
         for (Map.Entry<String, NodeConnection> entry : connections.entrySet()) {
             if (!isOtherNameOfHealthyNode(entry.getKey())) {
@@ -169,7 +175,7 @@ public final class Cluster {
             }
         }
         Collections.shuffle(candidates, ThreadLocalRandom.current());
-        return candidates.size() > MAX_CANDIDATES ? candidates.subList(0, MAX_CANDIDATES) : candidates;
+        return candidates;
     }
 
     private boolean isOtherNameOfHealthyNode(String address) {

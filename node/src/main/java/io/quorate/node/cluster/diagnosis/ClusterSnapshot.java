@@ -245,7 +245,13 @@ public record ClusterSnapshot(
             return generation > other.generation
                     || generation == other.generation && leaderId != 0 && other.leaderId == 0;
         }
+
+        Claim better(Claim other) {
+            return other.beats(this) ? other : this;
+        }
     }
+
+    private record Reported(int nodeId, Group replica) {}
 
     private static final class Merge {
         private static final Claim NO_CLAIM = new Claim(0, 0);
@@ -256,16 +262,15 @@ public record ClusterSnapshot(
 
         private final Set<Integer> unasked;
 
-        /** The replicas that the nodes report, by node and group id. */
-        private final Map<Integer, Map<Long, Group>> reported = new TreeMap<>();
+        /** The replicas that the nodes report, by group id. */
+        private final Map<Long, List<Reported>> reported = new LinkedHashMap<>();
 
         Merge(Collection<DescribeClusterResponse> answers, Set<Integer> unasked) {
             this.unasked = unasked;
             for (DescribeClusterResponse answer : answers) {
-                Map<Long, Group> groups = new LinkedHashMap<>();
-                answer.getLocalGroupsList().forEach(group -> groups.put(group.getGroupId(), group));
-                groups.put(answer.getMetadata().getGroupId(), answer.getMetadata());
-                reported.put(answer.getNodeId(), groups);
+                Stream.concat(answer.getLocalGroupsList().stream(), Stream.of(answer.getMetadata()))
+                        .forEach(group -> reported.computeIfAbsent(group.getGroupId(), id -> new ArrayList<>(3))
+                                .add(new Reported(answer.getNodeId(), group)));
             }
             // A node outside the metadata group knows least, so its answer comes last.
             this.answers = answers.stream()
@@ -469,8 +474,17 @@ public record ClusterSnapshot(
                     for (Partition partition : topic.getPartitionsList()) {
                         ofTopic.putIfAbsent(partition.getPartition(), partition);
                         Claim claim = new Claim(partition.getGeneration(), partition.getLeaderId());
-                        claims.merge(partition.getGroupId(), claim, (a, b) -> b.beats(a) ? b : a);
+                        claims.merge(partition.getGroupId(), claim, Claim::better);
                     }
+                }
+                if (answer.getTopicsLeftOut()) {
+                    // The node that has sent the topics may be cut off from this leader.
+                    answer.getLocalGroupsList().stream()
+                            .filter(group -> group.getRole() == ReplicaRole.REPLICA_ROLE_LEADER)
+                            .forEach(group -> claims.merge(
+                                    group.getGroupId(),
+                                    new Claim(group.getGeneration(), answer.getNodeId()),
+                                    Claim::better));
                 }
             }
             List<GroupView> partitions = new ArrayList<>();
@@ -490,22 +504,19 @@ public record ClusterSnapshot(
             OptionalLong highestMark = OptionalLong.empty();
             long uncommittedMillis = 0;
             Set<Integer> empty = new TreeSet<>();
-            for (DescribeClusterResponse answer : answers) {
-                Optional<Group> local = localGroup(answer, groupId);
-                if (local.isEmpty()) {
-                    continue;
+            for (Reported each : reported.getOrDefault(groupId, List.of())) {
+                Group local = each.replica();
+                if (local.getLastIndex() == 0) {
+                    empty.add(each.nodeId());
                 }
-                if (local.get().getLastIndex() == 0) {
-                    empty.add(answer.getNodeId());
-                }
-                long mark = local.get().getHighWatermark();
-                if (local.get().getRole() == ReplicaRole.REPLICA_ROLE_FAILED) {
-                    failures.put(answer.getNodeId(), local.get().getFailure());
-                } else if (local.get().getRole() == ReplicaRole.REPLICA_ROLE_QUARANTINED) {
-                    quarantined.put(answer.getNodeId(), local.get().getFailure());
-                } else if (answer.getNodeId() == claim.leaderId()) {
+                long mark = local.getHighWatermark();
+                if (local.getRole() == ReplicaRole.REPLICA_ROLE_FAILED) {
+                    failures.put(each.nodeId(), local.getFailure());
+                } else if (local.getRole() == ReplicaRole.REPLICA_ROLE_QUARANTINED) {
+                    quarantined.put(each.nodeId(), local.getFailure());
+                } else if (each.nodeId() == claim.leaderId()) {
                     leaderMark = OptionalLong.of(mark);
-                    uncommittedMillis = local.get().getUncommittedMs();
+                    uncommittedMillis = local.getUncommittedMs();
                 } else {
                     highestMark = OptionalLong.of(Math.max(mark, highestMark.orElse(0)));
                 }
@@ -560,11 +571,6 @@ public record ClusterSnapshot(
             return partition.getLeavingCount() + partition.getJoiningCount() == 0
                     ? ""
                     : "moves from " + partition.getLeavingList() + " to " + partition.getJoiningList();
-        }
-
-        private Optional<Group> localGroup(DescribeClusterResponse answer, long groupId) {
-            return Optional.ofNullable(
-                    reported.getOrDefault(answer.getNodeId(), Map.of()).get(groupId));
         }
     }
 }

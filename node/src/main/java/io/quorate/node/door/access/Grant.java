@@ -81,7 +81,14 @@ public final class Grant {
     }
 
     public VisibleCluster cluster() {
-        ClusterView view = node().view();
+        return visible(node().view());
+    }
+
+    public VisibleCluster clusterWithoutTopics() {
+        return visible(node().viewWithoutTopics());
+    }
+
+    private VisibleCluster visible(ClusterView view) {
         return this.<VisibleCluster>show(
                 new VisibleCluster.Whole(view), (whole, viewer) -> VisibleParts.ofCluster(view, viewer));
     }

@@ -38,8 +38,7 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
     public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> client) {
         Grant grant = CurrentCall.grant();
         Runnable answer = () -> {
-            DescribeClusterResponse view =
-                    toProto(request.hasOnlyTopic() ? grant.clusterFor(request.getOnlyTopic()) : grant.cluster());
+            DescribeClusterResponse view = describe(request, grant);
             if (request.getFromLeader() && view.getMetadata().getLeaderId() != view.getNodeId()) {
                 client.onError(ErrorMapping.toStatus(notLeader(view)));
             } else {
@@ -51,6 +50,26 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
         } else {
             grant.node().whenCurrent(answer);
         }
+    }
+
+    private DescribeClusterResponse describe(DescribeClusterRequest request, Grant grant) {
+        if (request.hasOnlyTopic()) {
+            return toProto(grant.clusterFor(request.getOnlyTopic()));
+        }
+        if (request.hasSurveyLimit() && surveySize(grant) > Integer.toUnsignedLong(request.getSurveyLimit())) {
+            return toProto(grant.clusterWithoutTopics()).toBuilder()
+                    .setTopicsLeftOut(true)
+                    .build();
+        }
+        return toProto(grant.cluster());
+    }
+
+    /** The number of partitions in the whole descriptions of all nodes. */
+    private static long surveySize(Grant grant) {
+        return grant.node()
+                .topology()
+                .map(known -> (long) known.partitions() * known.members().size())
+                .orElse(0L);
     }
 
     private static Refusal notLeader(DescribeClusterResponse view) {

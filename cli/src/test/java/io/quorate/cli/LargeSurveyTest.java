@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.CliUnderTest.Ran;
+import io.quorate.cli.base.ExitCode;
+import io.quorate.client.ClientConfig;
+import io.quorate.client.grpc.DirectChannels;
+import io.quorate.node.server.QuorateServer;
+import io.quorate.v1.ClusterServiceGrpc;
+import io.quorate.v1.DescribeClusterRequest;
+import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.NodeState;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@DisplayName("A command that asks every node")
+@Timeout(120)
+class LargeSurveyTest {
+    @TempDir
+    Path directory;
+
+    private Ran run(String address, String line) {
+        return new CliUnderTest(directory, Map.of("HOME", directory.toString()))
+                .run((line + " --timeout 60s -b " + address).split(" "));
+    }
+
+    private static DescribingNodes large() throws IOException {
+        return new DescribingNodes(20, 8);
+    }
+
+    @Test
+    @DisplayName("takes the topics from all nodes of a small cluster")
+    void small() throws IOException {
+        try (DescribingNodes nodes = new DescribingNodes(3, 1)) {
+            assertEquals(0, run(nodes.address(1), "cluster status").exitCode());
+
+            assertEquals(List.of(1, 2, 3), nodes.sentTopics.stream().sorted().toList());
+        }
+    }
+
+    @Test
+    @DisplayName("takes the topics of a large cluster from the node with the newest registry, and offsets from all")
+    void oneSource() throws IOException {
+        try (DescribingNodes nodes = large()) {
+            nodes.change(7, view -> view.getMetadataBuilder().setAppliedIndex(10));
+
+            Ran ran = run(nodes.address(1), "cluster status");
+
+            assertEquals(0, ran.exitCode(), ran::err);
+            assertEquals(List.of(7), nodes.sentTopics);
+            assertEquals(
+                    8_000,
+                    ran.out().lines().filter(line -> line.startsWith("orders-")).count());
+            assertTrue(ran.out().contains("orders-7/999\t20\t1\t20,1,2\t8000"));
+        }
+    }
+
+    @Test
+    @DisplayName("believes a leader in a large cluster that the source of the topics does not hear")
+    void unheardLeader() throws IOException {
+        try (DescribingNodes nodes = large()) {
+            nodes.change(7, view -> {
+                view.getMetadataBuilder().setAppliedIndex(10);
+                view.getTopicsBuilder(0).getPartitionsBuilder(0).clearLeaderId();
+            });
+
+            assertTrue(run(nodes.address(1), "cluster status").out().contains("orders-0/0\t1\t1\t1,2,3\t1"));
+        }
+    }
+
+    @Test
+    @DisplayName("asks the next node if one does not send the topics, and one that is cut off last")
+    void nextSource() throws IOException {
+        try (DescribingNodes nodes = large()) {
+            nodes.change(1, view -> view.getNodesBuilder(5).setState(NodeState.NODE_STATE_DOWN));
+            nodes.failing.add(2);
+
+            assertEquals(0, run(nodes.address(1), "cluster status").exitCode());
+            assertEquals(List.of(3), nodes.sentTopics);
+        }
+    }
+
+    @Test
+    @DisplayName("fails if no node sends the topics, and does not show a cluster without them")
+    void noSource() throws IOException {
+        try (DescribingNodes nodes = large()) {
+            IntStream.rangeClosed(1, 20).forEach(nodes.failing::add);
+
+            Ran ran = run(nodes.address(1), "cluster status");
+
+            assertEquals(ExitCode.UNAVAILABLE, ran.exitCode());
+            assertTrue(ran.err().contains("did not send the topics"), ran::err);
+        }
+    }
+
+    @Test
+    @DisplayName("asks for no topics, and only the first node for its replicas, to list the nodes of a large cluster")
+    void onlyNodes() throws IOException {
+        try (DescribingNodes nodes = large()) {
+            Ran ran = run(nodes.address(1), "node list");
+
+            assertEquals(
+                    20,
+                    ran.out().lines().filter(line -> line.contains("\tup\t")).count(),
+                    ran::toString);
+            assertEquals(List.of(), nodes.sentTopics);
+            assertEquals(Set.of(1), nodes.sentGroups);
+        }
+    }
+
+    @Test
+    @DisplayName("takes an answer above gRPC's default of 4 MiB")
+    void largeAnswer() throws IOException {
+        try (DescribingNodes nodes = new DescribingNodes(3, 0)) {
+            nodes.change(1, view -> view.getMetadataBuilder().setTopic("x".repeat(5 << 20)));
+
+            Ran ran = run(nodes.address(1), "cluster status");
+
+            assertEquals(0, ran.exitCode(), ran::err);
+        }
+    }
+
+    @Test
+    @DisplayName("gets the replicas of a real node without the topics, if these exceed the limit of its request")
+    void realNode() throws Exception {
+        try (QuorateServer server = OneNode.start(directory);
+                DirectChannels channels = new DirectChannels(ClientConfig.of("127.0.0.1:" + server.clientPort()))) {
+            String address = "127.0.0.1:" + server.clientPort();
+            assertEquals(0, run(address, "topic create orders --partitions 2").exitCode());
+            ClusterServiceGrpc.ClusterServiceBlockingStub node =
+                    ClusterServiceGrpc.newBlockingStub(channels.to(address));
+
+            DescribeClusterResponse within = node.describeCluster(
+                    DescribeClusterRequest.newBuilder().setSurveyLimit(2).build());
+            DescribeClusterResponse above = node.describeCluster(
+                    DescribeClusterRequest.newBuilder().setSurveyLimit(1).build());
+
+            assertFalse(within.getTopicsLeftOut());
+            assertEquals(1, within.getTopicsCount());
+            assertTrue(above.getTopicsLeftOut());
+            assertEquals(0, above.getTopicsCount());
+            assertEquals(2, above.getLocalGroupsCount());
+        }
+    }
+}
