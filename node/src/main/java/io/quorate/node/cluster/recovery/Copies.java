@@ -15,7 +15,7 @@ import java.util.Set;
 /** The logs that the survivors have of one group, and what follows from them. */
 final class Copies {
     /** Raft's order of logs. Among equals, an intact one wins. */
-    private static final Comparator<Copy> NEWER = Comparator.comparingLong(
+    static final Comparator<Copy> NEWER = Comparator.comparingLong(
                     (Copy copy) -> copy.log().getLastTerm())
             .thenComparingLong(copy -> copy.log().getLastIndex())
             .thenComparing(Copy::isIntact);

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
@@ -17,8 +18,8 @@ enum Document {
     REPORT("report", "inspect"),
     PLAN("plan", "plan");
 
-    /** Nine reports of 12,000 partitions with the longest names fit. */
-    static final int MAX_BYTES = 64 << 20;
+    /** A report or a plan of 200,000 partitions with the longest names fits, also as text. */
+    static final int MAX_BYTES = 256 << 20;
 
     private static final String VERSION = "1";
 
@@ -38,17 +39,16 @@ enum Document {
         return prefix() + VERSION + " " + Base64.getEncoder().encodeToString(checked);
     }
 
-    /** @return at least one */
-    <T> List<T> allIn(String text, CheckedFile.Parser<T> parser) {
-        List<T> found = text.lines()
+    /** @return at least one; each is parsed only when the stream reaches it */
+    <T> Stream<T> allIn(String text, CheckedFile.Parser<T> parser) {
+        List<String> found = text.lines()
                 .map(String::strip)
                 .filter(line -> line.startsWith(prefix()))
-                .map(line -> parse(line.substring(prefix().length()), parser))
                 .toList();
         if (found.isEmpty()) {
             throw new RecoveryRefusedException("the input has no " + noun, passWhole());
         }
-        return found;
+        return found.stream().map(line -> parse(line.substring(prefix().length()), parser));
     }
 
     private <T> T parse(String rest, CheckedFile.Parser<T> parser) {

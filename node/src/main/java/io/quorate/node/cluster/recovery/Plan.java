@@ -36,7 +36,8 @@ public final class Plan {
 
     /** @throws RecoveryRefusedException unless the text has exactly one intact plan */
     public static Plan parse(String text) {
-        List<RecoveryPlan> found = Document.PLAN.allIn(text, RecoveryPlan::parseFrom);
+        List<RecoveryPlan> found =
+                Document.PLAN.allIn(text, RecoveryPlan::parseFrom).toList();
         if (found.size() > 1) {
             throw new RecoveryRefusedException(
                     "the input has " + found.size() + " plans", "apply the same single plan to all survivors");

@@ -17,7 +17,6 @@ import io.quorate.node.seam.Life;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -33,16 +32,21 @@ import java.util.stream.Stream;
  * that have lost their disks. So no old vote, membership or entry of another log can compete with it.
  */
 final class Planner {
+    private final Reports reports;
     private final Survivors survivors;
     private final Copies registryCopies;
     private final NodeId registrySource;
     private final SurveyedRegistry registry;
     private final SortedMap<Long, PlannedGroup> groups = new TreeMap<>();
 
+    /** The number of partitions so far of which no node has survived. */
+    private int homeless;
+
     /** @throws RecoveryRefusedException if no plan can be made from the reports */
-    Planner(List<SurvivorReport> reports) {
-        survivors = new Survivors(reports);
-        List<Integer> founders = reports.stream()
+    Planner(Reports reports) {
+        this.reports = reports;
+        survivors = new Survivors(reports.all());
+        List<Integer> founders = reports.all().stream()
                 .map(report -> report.getRegistry().getFoundersList())
                 .filter(known -> !known.isEmpty())
                 .findFirst()
@@ -53,7 +57,7 @@ final class Planner {
                 .filter(copy -> copy.log().getLastIndex() > 0)
                 .orElseThrow(() -> withoutRegistry(survivors.withLogsSetAside()))
                 .node();
-        SurvivorReport source = Objects.requireNonNull(survivors.reports().get(registrySource));
+        SurvivorReport source = reports.whole(registrySource);
         survivors.checkLogsBelongTo(source);
         registry = source.getRegistry();
     }
@@ -82,7 +86,7 @@ final class Planner {
         plan.getGroupsList().forEach(group -> groups.put(group.getGroupId(), group));
         survivors.reports().forEach((node, report) -> plan.addSurvivorsBuilder()
                 .setNode(member(node.value(), report.getNode().getDiskId()))
-                .setDigest(Survey.digest(report))
+                .setDigest(reports.digestOf(node))
                 .addAllSetAside(report.getLogsList().stream()
                         .map(SurveyedLog::getGroupId)
                         .filter(groupId -> !isKept(groupId, node))
@@ -190,13 +194,14 @@ final class Planner {
         return nodes;
     }
 
-    /** Prefers a node that is to hold the partition anyway. */
+    /** Prefers a node that is to hold the partition anyway. The others are spread, since no node has room for all. */
     private NodeId homeOfEmpty(SurveyedPartition partition) {
         return partition.getTargetList().stream()
                 .map(member -> MemberId.node(new NodeId(member)))
                 .filter(node -> survivors.reports().containsKey(node))
                 .findFirst()
-                .orElse(registrySource);
+                .orElseGet(() -> List.copyOf(survivors.reports().keySet())
+                        .get(homeless++ % survivors.reports().size()));
     }
 
     private boolean isKept(long groupId, NodeId node) {

@@ -71,7 +71,7 @@ public final class Recovery {
 
     /** The same for at least one report that is read already. */
     public static Plan plan(Reports reports, Set<Integer> gone, long random, long nowMillis) {
-        return new Plan(new Planner(reports.all()).plan(gone, random | 1, nowMillis));
+        return new Plan(new Planner(reports).plan(gone, random | 1, nowMillis));
     }
 
     /**
