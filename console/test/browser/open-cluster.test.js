@@ -301,6 +301,23 @@ describe('a value of 16 MiB leaves the page responsive, because only a part of i
   }
 });
 
+describe('the voters of the registry', () => {
+  inBrowser('are marked only if the status names them', async page => {
+    const marked = table(page, 'Nodes').getByRole('row').filter({has: page.getByText('voter', {exact: true})});
+    await open(page, 'nodes');
+    await table(page, 'Nodes').waitFor();
+    assert.equal(await marked.count(), 0);
+
+    const {status} = await cluster.call('GET /v1/cluster/status');
+    await page.route('**/v1/watch*', route => route.abort());
+    await page.route('**/v1/cluster/status*', route => route.fulfill({json: {status: {...status, metadataVoterIds: [1, 3]}}}));
+    await page.reload();
+
+    await marked.first().waitFor();
+    assert.deepEqual(await marked.getByRole('link').allInnerTexts(), ['node 1', 'node 3']);
+  });
+});
+
 describe('an answer that is lacking or late', () => {
   const refuse = (reason, message) => route => route.fulfill({status: 503, json: {error: {reason, message, retryable: true}}});
 

@@ -16,7 +16,6 @@ import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
 import io.quorate.node.cluster.diagnosis.Health;
 import io.quorate.node.cluster.diagnosis.SingleCopies;
 import io.quorate.node.cluster.diagnosis.ZoneDiagnosis;
-import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.v1.Clock;
 import io.quorate.v1.DescribeClusterResponse;
 import java.util.AbstractList;
@@ -110,12 +109,11 @@ public final class StatusVerb extends ClientVerb {
         ClockText.leap(cluster.nodes()).ifPresent(terminal()::say);
     }
 
-    /** Empty in a small cluster, where all nodes vote. */
     private static String votersOf(ClusterSnapshot cluster) {
-        List<Integer> voters = cluster.metadata().replicas();
-        return cluster.nodes().size() > MetadataLimits.VOTERS
-                ? voters.stream().map(String::valueOf).collect(Collectors.joining(",", ", voters ", ""))
-                : "";
+        List<Integer> voters = cluster.chosenVoters();
+        return voters.isEmpty()
+                ? ""
+                : voters.stream().map(String::valueOf).collect(Collectors.joining(",", ", voters ", ""));
     }
 
     private static Table nodeTable(ClusterSnapshot cluster) {

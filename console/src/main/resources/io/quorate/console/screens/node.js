@@ -30,7 +30,7 @@ export function nodeScreen(id) {
     return html`${heading(`Node ${id}`)}<div class="panel">${lack}</div>`;
   }
   const {nodeId, standing} = node;
-  const about = html`${nodeState(node)}<span>${since(node)}</span>${nodeId === cluster.metadataLeaderId ? tag('leads the registry', 'accent') : nothing}`;
+  const about = html`${nodeState(node)}<span>${since(node)}</span>${nodeId === cluster.metadataLeaderId ? tag('leads the registry', 'accent') : nothing}${cluster.metadataVoterIds.includes(nodeId) ? tag('votes in the registry') : nothing}`;
   const others = cluster.nodes.filter(other => other !== node && ['NODE_STANDING_ACTIVE', 'NODE_STANDING_ADDED'].includes(other.standing));
   const actions = standing === 'NODE_STANDING_REMOVED' ? undefined : html`
     ${standing === 'NODE_STANDING_LOST' ? readmit(nodeId) : nothing}${others.length > 0 ? html`${replace(nodeId, others)}${remove(nodeId)}` : nothing}`;

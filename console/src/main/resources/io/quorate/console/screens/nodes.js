@@ -25,7 +25,7 @@ export function nodes([id]) {
 }
 
 /** @param {Api['ClusterStatus']} cluster */
-function nodeTable({nodes: all, metadataLeaderId}) {
+function nodeTable({nodes: all, metadataLeaderId, metadataVoterIds}) {
   const rows = all.filter(node => node.standing !== 'NODE_STANDING_REMOVED');
   const most = Math.max(1, ...rows.map(node => node.replicas));
   const share = (/** @type {number} */ value) => html`${count(value)}<i class="share" ${vars({share: value / most})}></i>`;
@@ -34,7 +34,7 @@ function nodeTable({nodes: all, metadataLeaderId}) {
     rows,
     key: node => node.nodeId,
     columns: [
-      {title: 'Node', cell: node => html`<div class="row">${nodeLink(node.nodeId)}${node.nodeId === metadataLeaderId ? tag('registry', 'accent') : nothing}</div><div class="note">${node.clientAddress || node.peerAddress}</div>`},
+      {title: 'Node', cell: node => html`<div class="row">${nodeLink(node.nodeId)}${node.nodeId === metadataLeaderId ? tag('registry', 'accent') : nothing}${metadataVoterIds.includes(node.nodeId) ? tag('voter') : nothing}</div><div class="note">${node.clientAddress || node.peerAddress}</div>`},
       {title: 'State', cell: node => html`${nodeState(node)}<div class="note">${since(node)}</div>`},
       {title: 'Leads', kind: 'number', cell: node => share(node.leads)},
       {title: 'Replicas', kind: 'number', cell: node => share(node.replicas)},

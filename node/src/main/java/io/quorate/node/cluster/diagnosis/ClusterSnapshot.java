@@ -186,6 +186,11 @@ public record ClusterSnapshot(
         return metadata.hasQuorum() ? upgrade.describe(nodes) : Optional.empty();
     }
 
+    /** The nodes that vote in the registry. Empty in a small cluster, where all do. */
+    public List<Integer> chosenVoters() {
+        return nodes.size() > MetadataLimits.VOTERS ? metadata.replicas() : List.of();
+    }
+
     public Optional<NodeView> node(int id) {
         return nodes.stream().filter(node -> node.id() == id).findFirst();
     }

@@ -72,6 +72,7 @@ final class StatusReport {
                 .setSentence(health.sentence() + doubt.orElse(""))
                 .addAllFindings(findings(diagnosis))
                 .setMetadataLeaderId(cluster.metadata().leaderId())
+                .addAllMetadataVoterIds(cluster.chosenVoters())
                 .setMetadataGeneration(cluster.metadata().generation())
                 .setFeatureLevel(cluster.upgrade().level())
                 .setTopics(tally.userTopics)

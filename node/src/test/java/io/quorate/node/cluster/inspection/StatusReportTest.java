@@ -76,6 +76,18 @@ class StatusReportTest {
     }
 
     @Test
+    @DisplayName("names the voters of the registry only if the cluster has more than five nodes")
+    void voters() {
+        cluster(1);
+        view(1).getMetadataBuilder().addAllVoters(List.of(6, 1, 2, 3, 5));
+        assertEquals(List.of(), status().getMetadataVoterIdsList());
+
+        List.of(4, 5, 6).forEach(node -> view(1).addNodesBuilder().setNodeId(node));
+
+        assertEquals(List.of(1, 2, 3, 5, 6), status().getMetadataVoterIdsList());
+    }
+
+    @Test
     @DisplayName("stays small when 12,000 replicas have failed, and counts them all")
     void small() {
         cluster(12_000);
