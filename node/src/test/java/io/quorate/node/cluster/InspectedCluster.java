@@ -6,6 +6,7 @@ import io.quorate.node.cluster.VirtualCluster.Answer;
 import io.quorate.node.cluster.inspection.Inspector;
 import io.quorate.node.cluster.report.Load;
 import io.quorate.node.cluster.report.Reporter;
+import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.seam.GuardedLoop;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -23,6 +24,9 @@ final class InspectedCluster {
     /** The tasks that wait for the worker. */
     final Queue<Runnable> queued = new ArrayDeque<>();
 
+    /** Whether the reporter of node 1 takes its node for withdrawn. */
+    boolean withdrawn;
+
     private boolean workerHangs;
 
     InspectedCluster() {
@@ -33,7 +37,7 @@ final class InspectedCluster {
     InspectedCluster(String versionOfThird) {
         for (VirtualNode node : cluster.all()) {
             int id = node.id().value();
-            node.onAdmitted = sources -> reporters.get(id).attach(sources);
+            node.onAdmitted = sources -> reporters.get(id).attach(id == 1 ? withdrawable(sources) : sources);
             node.start();
             Reporter.Program program = new Reporter.Program(id == 3 ? versionOfThird : "1", "", List.of());
             reporters.put(
@@ -44,6 +48,21 @@ final class InspectedCluster {
         GuardedLoop loop = loopOf(cluster.node(1));
         inspector =
                 new Inspector(loop, this::work, reporters.get(1), new Load(loop.clock()), cluster::currentTimeMillis);
+    }
+
+    private Sources withdrawable(Sources node) {
+        return new Sources(
+                node.questions(),
+                node.peers(),
+                node.metadata(),
+                node.leaders(),
+                node.replicas(),
+                node.recorder(),
+                node.topics(),
+                node.withLag(),
+                node.coordinators(),
+                node.stopping(),
+                () -> withdrawn);
     }
 
     private static GuardedLoop loopOf(VirtualNode node) {

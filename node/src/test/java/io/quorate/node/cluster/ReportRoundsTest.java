@@ -13,6 +13,8 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.inspection.Visibility;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.message.AppendRequest;
+import io.quorate.v1.CheckStopRequest;
+import io.quorate.v1.CheckStopResponse;
 import io.quorate.v1.ClusterStatus;
 import io.quorate.v1.GetGroupLagResponse;
 import io.quorate.v1.GetNodeConfigResponse;
@@ -104,6 +106,22 @@ class ReportRoundsTest {
                 nodes.<GetNodeConfigResponse>ask(answer -> nodes.inspector.config(3, answer))
                         .refusal()
                         .reason());
+    }
+
+    @Test
+    @DisplayName("does not allow a stop if it withdraws before it has looked at its topics")
+    void withdrawsBetweenQuestions() {
+        InspectedCluster nodes = new InspectedCluster();
+        nodes.cluster.create("one-on-each", 3, 1, 0).value();
+        nodes.cluster.run(2_000);
+        nodes.cluster.network().tap((from, message) -> nodes.withdrawn |= message instanceof PeerMessage.Answer);
+        CheckStopRequest request = CheckStopRequest.newBuilder().setNodeId(2).build();
+
+        Refusal refusal = nodes.<CheckStopResponse>ask(answer -> nodes.inspector.checkStop(request, answer))
+                .refusal();
+
+        assertEquals(Reason.NO_LEADER, refusal.reason());
+        assertTrue(refusal.message().endsWith("ask another one"), refusal.message());
     }
 
     /** Creates a topic of which node 1 does not hear. Answers of {@code mute} are lost too. */

@@ -98,9 +98,13 @@ public final class ZoneDiagnosis {
     /** Without a full stop. */
     public String sentence() {
         return findings.isEmpty()
-                ? doubt.map(why -> "it is not certain that any one zone may fail: " + why)
-                        .orElse("any one zone may fail")
+                ? doubt.map(ZoneDiagnosis::uncertain).orElse("any one zone may fail")
                 : findings.stream().map(Finding::sentence).collect(Collectors.joining("; "));
+    }
+
+    /** The {@link #sentence} for a doubt. */
+    public static String uncertain(String why) {
+        return "it is not certain that any one zone may fail: " + why;
     }
 
     private static boolean hasMajorityWithout(List<Integer> zone, List<Integer> replicas, GroupView group) {

@@ -6,6 +6,8 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.v1.Coverage;
 import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.Node;
+import io.quorate.v1.NodeState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -62,18 +64,41 @@ record Round(
                 .build()));
         SortedMap<Integer, Refusal> tooLarge = new TreeMap<>(oversized);
         tooLarge.putAll(second.oversized);
-        List<Integer> late = Stream.concat(silent.stream(), second.silent.stream())
+        // A node that has withdrawn in between still answers itself, but without topics.
+        List<Integer> withdrawn = admitted && !second.admitted ? List.of(self) : List.of();
+        List<Integer> late = Stream.of(silent, second.silent, withdrawn)
+                .flatMap(List::stream)
                 .distinct()
                 .sorted()
                 .toList();
         return new Round(self, merged, late, older, tooLarge, unasked, admitted && second.admitted, askedMillis);
     }
 
-    /** The peer that knows more than this node, if its topics are missing. */
+    /** A peer that knows more than the nodes whose topics are here. */
     Optional<Integer> withoutTopics() {
         return Stream.concat(silent.stream(), oversized.keySet().stream())
                 .filter(node -> reports.containsKey(node))
+                .findFirst()
+                .or(this::hearingMore);
+    }
+
+    /** The peer with the newest registry may not hear a node that another peer hears, nor know what that node leads. */
+    private Optional<Integer> hearingMore() {
+        List<Integer> heard = reports.values().stream()
+                .filter(report -> report.getView().getTopicsCount() > 0)
+                .flatMap(Round::heardIn)
+                .toList();
+        return reports.values().stream()
+                .filter(report -> !heard.isEmpty() && report.getFurtherNodesHeard() > 0)
+                .filter(report -> !heardIn(report).allMatch(heard::contains))
+                .map(report -> report.getView().getNodeId())
                 .findFirst();
+    }
+
+    private static Stream<Integer> heardIn(NodeReport report) {
+        return report.getView().getNodesList().stream()
+                .filter(node -> node.getState() == NodeState.NODE_STATE_UP)
+                .map(Node::getNodeId);
     }
 
     ClusterSnapshot snapshot() {

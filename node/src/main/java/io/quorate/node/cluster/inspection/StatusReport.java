@@ -34,6 +34,7 @@ final class StatusReport {
     private static final int MAX_FINDINGS = 50;
     private static final int MAX_REPLICAS = 10;
     private static final int NAMES_SHOWN = 5;
+    private static final String OUTDATED = "the topics and leaders may be outdated";
 
     private final Round round;
     private final Tally tally;
@@ -64,9 +65,9 @@ final class StatusReport {
                     .filter(peer -> peer.id() > node.id())
                     .forEach(peer -> status.addLinks(link(node.id(), peer.id())));
         }
-        tally.zones.ifPresent(this::addZones);
-        Optional<String> doubt = round.withoutTopics()
-                .map(peer -> "; the topics and leaders may be outdated: ask node " + peer + ", which knows more");
+        Optional<String> doubt =
+                round.withoutTopics().map(peer -> "; " + OUTDATED + ": ask node " + peer + ", which knows more");
+        tally.zones.ifPresent(zones -> addZones(zones, doubt.isPresent()));
         return status.setClusterId(cluster.clusterId())
                 .setHealth(io.quorate.v1.Health.valueOf("HEALTH_" + health.level()))
                 .setSentence(health.sentence() + doubt.orElse(""))
@@ -85,8 +86,10 @@ final class StatusReport {
                 .build();
     }
 
-    private void addZones(ZoneDiagnosis zones) {
-        status.setAnyZoneMayFail(zones.anyMayFail()).setZoneSentence(zones.sentence());
+    private void addZones(ZoneDiagnosis zones, boolean isOutdated) {
+        status.setAnyZoneMayFail(zones.anyMayFail() && !isOutdated)
+                .setZoneSentence(
+                        zones.anyMayFail() && isOutdated ? ZoneDiagnosis.uncertain(OUTDATED) : zones.sentence());
         zones.zones().forEach(zone -> status.addZonesBuilder()
                 .setName(zone.name())
                 .addAllNodeIds(zone.nodeIds())

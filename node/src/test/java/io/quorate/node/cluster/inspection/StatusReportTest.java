@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
 @DisplayName("The status that one node makes from the reports")
 class StatusReportTest {
     private final SortedMap<Integer, NodeReport.Builder> reports = new TreeMap<>();
+    private final List<Integer> silent = new ArrayList<>();
     private final List<Integer> older = new ArrayList<>();
 
     /** Three nodes that hear each other. Node 1 asks, and leads everything. */
@@ -67,7 +68,7 @@ class StatusReportTest {
     private Round round() {
         SortedMap<Integer, NodeReport> built = new TreeMap<>();
         reports.forEach((node, report) -> built.put(node, report.build()));
-        return new Round(1, built, List.of(), older, new TreeMap<>(), new TreeSet<>(older), true, 0);
+        return new Round(1, built, silent, older, new TreeMap<>(), new TreeSet<>(older), true, 0);
     }
 
     private ClusterStatus status() {
@@ -209,6 +210,40 @@ class StatusReportTest {
         view(1).getTopicsBuilder(0).getPartitionsBuilder(0).addJoining(2);
         assertEquals("it is not certain that any one zone may fail: replicas are moving", status().getZoneSentence());
         assertFalse(status().getAnyZoneMayFail());
+    }
+
+    @Test
+    @DisplayName("promises nothing about zones if the topics of a peer that knows more are missing")
+    void zonesOfOutdatedTopics() {
+        cluster(1);
+        zones("a", "b", "c");
+        silent.add(3);
+
+        assertFalse(status().getAnyZoneMayFail());
+        assertEquals(
+                "it is not certain that any one zone may fail: the topics and leaders may be outdated",
+                status().getZoneSentence());
+    }
+
+    @Test
+    @DisplayName("doubts its leaders if a peer hears a node that none of those hears which have sent their topics")
+    void nodeHeardByAnotherPeer() {
+        cluster(1);
+        reports.keySet()
+                .forEach(node -> view(node).addNodesBuilder().setNodeId(4).setState(NodeState.NODE_STATE_DOWN));
+        view(2).addAllTopics(view(1).getTopicsList());
+        view(3).getNodesBuilder(3).setState(NodeState.NODE_STATE_UP);
+        reports.get(3).setFurtherNodesHeard(1);
+
+        assertTrue(
+                status().getSentence().endsWith("may be outdated: ask node 3, which knows more"),
+                status().getSentence());
+
+        view(2).getNodesBuilder(3).setState(NodeState.NODE_STATE_UP);
+        assertFalse(status().getSentence().contains("outdated"), status().getSentence());
+
+        List.of(1, 2).forEach(node -> view(node).clearTopics());
+        assertFalse(status().getSentence().contains("outdated"), status().getSentence());
     }
 
     @Test
