@@ -12,6 +12,7 @@ import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.metadata.Change;
 import io.quorate.node.cluster.metadata.MetadataService;
+import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.RegistryEntries;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.server.metrics.NodeMetrics;
@@ -123,6 +124,27 @@ class LargeRegistryTest {
         assertAllocatesLess(10, services.get(leader)::keepUp);
     }
 
+    @Test
+    @DisplayName("drains leaving nodes only once for each pass through the moves, if those are many")
+    void drainAmongManyMoves() {
+        fillAndMoveAll(leader);
+        apply(leader, new Change.RegisterNode(new NodeId(41), "client:41", 41, "peer:41"));
+        List.of(11, 41)
+                .forEach(id -> apply(leader, new Change.ChangeNodeState(new NodeId(id), NodeRecord.State.LEAVING)));
+        MetadataService service = services.get(leader);
+
+        assertAllocatesLess(10, service::keepUp);
+
+        long before = service.replica().core().lastIndex();
+        for (int turn = 1; turn <= 15; turn++) {
+            service.settleSome(partition -> 0);
+            service.keepUp();
+        }
+        // Node 11 is in the target of 99 partitions of each topic.
+        assertEquals(15 * 99, service.replica().core().lastIndex() - before);
+        assertAllocatesLess(10, service::keepUp);
+    }
+
     private static List<Double> partitionGauges(NodeMetrics metrics, VirtualNode node) {
         Map<String, Double> values = new TreeMap<>();
         metrics.scrape(metrics.prepareScrape(node.api())).forEach(metric -> {
@@ -210,6 +232,25 @@ class LargeRegistryTest {
         assertOverfull(
                 "zone c would hold 15000 replicas on 1 node,",
                 cluster.change(new ClusterChange.RemoveNode(40)).refusal());
+    }
+
+    @Test
+    @DisplayName("refuses only the changes that could overfill a zone, if that zone is too small for its share already")
+    void newZone() {
+        putFoundersInZone("a");
+        fill(leader, smallZone(0), 3, TopicSettings.DEFAULT);
+        apply(leader, new Change.RegisterNode(new NodeId(41), "client:41", 41, "peer:41", "", "c"));
+        apply(leader, new Change.CreateTopic("small", 1, TopicSettings.DEFAULT, List.of(List.of(new NodeId(40)))));
+
+        cluster.change(new ClusterChange.RemoveNode(11)).value();
+        cluster.alter("small", TopicSettings.Change.NONE, 0, 3).value();
+
+        for (int id = 12; id <= 17; id++) {
+            apply(leader, new Change.ChangeNodeState(new NodeId(id), NodeRecord.State.LEAVING));
+        }
+        assertOverfull(
+                "zone c would hold 12",
+                cluster.change(new ClusterChange.RemoveNode(18)).refusal());
     }
 
     @Test

@@ -61,6 +61,8 @@ final class ClusterReconciler {
     private final Set<Change> underWay = new LinkedHashSet<>();
     /** The group id at which {@link #settleSome} goes on. */
     private long nextToSettle;
+    /** Whether {@link #settleSome} has reached the last moving partition since moves were last begun. */
+    private boolean hasPassedAll;
 
     private final SortedMap<NodeId, NodeId> successors = new TreeMap<>();
     /** By leaving node: the groups that it had at the last search, and whose move has not been seen since. */
@@ -101,6 +103,7 @@ final class ClusterReconciler {
         while (rest.hasNext() && slice.size() < SETTLE_SLICE) {
             slice.add(rest.next());
         }
+        hasPassedAll |= !rest.hasNext();
         nextToSettle = rest.hasNext() ? rest.next() : 0;
         slice.forEach(groupId -> onSettled(
                 groupId, reported.applyAsInt(registry.partition(groupId).orElseThrow())));
@@ -119,9 +122,13 @@ final class ClusterReconciler {
     void run() {
         register();
         admitAddedNodes();
-        resize();
-        drain();
-        rebalance();
+        // These steps visit all moving partitions, so they become rarer as those become more.
+        if (hasPassedAll || registry.movingGroups().size() <= SETTLE_SLICE) {
+            hasPassedAll = false;
+            resize();
+            drain();
+            rebalance();
+        }
         changeMembers();
         raiseFeatureLevel();
     }
@@ -397,9 +404,16 @@ final class ClusterReconciler {
                 });
     }
 
-    /** Refuses if a zone could not hold its share of these topics on these nodes. */
+    /** Refuses if a zone could not hold its share of the present topics. */
+    Optional<Refusal> whyZoneOverflows() {
+        return EnoughNodes.inZones(registry.topics().values(), holders(), zones());
+    }
+
+    /** Refuses a change to these topics and nodes that would overfill a zone. */
     Optional<Refusal> whyZoneOverflows(Collection<TopicState> topics, List<NodeId> nodes) {
-        return EnoughNodes.inZones(topics, nodes, zones());
+        return whyZoneOverflows().isEmpty()
+                ? EnoughNodes.inZones(topics, nodes, zones())
+                : EnoughNodes.inZonesAsPlaced(topics, nodes, zones(), registry.loads());
     }
 
     private Zones zones() {

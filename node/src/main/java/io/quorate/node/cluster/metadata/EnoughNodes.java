@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -108,6 +109,31 @@ final class EnoughNodes {
      * the leader checks this, because the zones come from the statuses of the nodes.
      */
     static Optional<Refusal> inZones(Collection<TopicState> topics, List<NodeId> nodes, Zones zones) {
+        return inZones(topics, nodes, zones, there -> Long.MAX_VALUE);
+    }
+
+    /**
+     * Like {@link #inZones}, where a zone is too small for its share already, as a new one is. Only a rebalancing gives
+     * it that share. Other changes add at most the replicas that these nodes do not hold yet.
+     */
+    static Optional<Refusal> inZonesAsPlaced(
+            Collection<TopicState> topics, List<NodeId> nodes, Zones zones, NodeLoads loads) {
+        long all = topics.stream()
+                .flatMapToLong(topic -> topic.partitions().stream()
+                        .mapToLong(partition -> Math.max(
+                                topic.replicationFactor(), partition.target().size())))
+                .sum();
+        long toPlace = all - nodes.stream().mapToLong(loads::replicas).sum();
+        return inZones(
+                topics,
+                nodes,
+                zones,
+                there -> toPlace + there.stream().mapToLong(loads::replicas).sum());
+    }
+
+    /** @param most returns how many replicas some of the nodes can get at most */
+    private static Optional<Refusal> inZones(
+            Collection<TopicState> topics, List<NodeId> nodes, Zones zones, ToLongFunction<List<NodeId>> most) {
         Map<Shape, Long> partitions = new LinkedHashMap<>();
         topics.forEach(topic -> partitions.merge(
                 new Shape(topic.replicationFactor(), topic.settings().get(TopicSetting.LEADER_ZONE)),
@@ -120,12 +146,16 @@ final class EnoughNodes {
         return IntStream.range(0, names.size())
                 .boxed()
                 .flatMap(last -> Stream.of(List.of(names.get(last)), names.subList(0, last + 1)))
-                .flatMap(some -> inZones(some, partitions, nodes, zones).stream())
+                .flatMap(some -> inZones(some, partitions, nodes, zones, most).stream())
                 .findFirst();
     }
 
     private static Optional<Refusal> inZones(
-            List<String> names, Map<Shape, Long> partitions, List<NodeId> nodes, Zones zones) {
+            List<String> names,
+            Map<Shape, Long> partitions,
+            List<NodeId> nodes,
+            Zones zones,
+            ToLongFunction<List<NodeId>> most) {
         List<NodeId> there = nodesIn(names, nodes, zones);
         long replicas = 0;
         for (Map.Entry<Shape, Long> each : partitions.entrySet()) {
@@ -134,6 +164,7 @@ final class EnoughNodes {
                     * Math.max(
                             leaders, zones.leastOn(there, nodes, each.getKey().copies()));
         }
+        replicas = Math.min(replicas, most.applyAsLong(there));
         return replicas <= (long) there.size() * MetadataLimits.MAX_REPLICAS_PER_NODE
                 ? Optional.empty()
                 : Optional.of(Refusal.of(

@@ -154,10 +154,7 @@ public final class MetadataStateMachine implements StateMachine {
 
     /** Whether the node has a replica, or is getting or losing one. */
     boolean holdsAny(NodeId node) {
-        return loads().replicas(node) > 0
-                || movingGroups().stream()
-                        .anyMatch(groupId ->
-                                partition(groupId).orElseThrow().memberOn(node).isPresent());
+        return loads().replicas(node) > 0 || index.isInMove(node);
     }
 
     /** Returns the topics of users in which some partition has another number of replicas than the topic asks for. */

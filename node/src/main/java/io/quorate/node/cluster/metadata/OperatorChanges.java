@@ -369,8 +369,7 @@ final class OperatorChanges {
     }
 
     private void rebalance(ClusterChange.Rebalance rebalance, Request request) {
-        Optional<Refusal> overflow =
-                reconciler.whyZoneOverflows(registry.topics().values(), reconciler.holders());
+        Optional<Refusal> overflow = reconciler.whyZoneOverflows();
         if (overflow.isPresent()) {
             request.refuse(overflow.get());
             return;

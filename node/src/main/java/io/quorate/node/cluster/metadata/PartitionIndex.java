@@ -3,6 +3,8 @@ package io.quorate.node.cluster.metadata;
 
 import io.quorate.node.cluster.metadata.TopicState.PartitionState;
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.raft.log.NodeId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +27,8 @@ final class PartitionIndex {
     private final SortedSet<String> toResize = new TreeSet<>();
 
     private final NodeLoads loads = new NodeLoads();
+    /** How many members each node has in the partitions that move. */
+    private final Map<NodeId, Integer> inMoves = new TreeMap<>();
 
     /** @param before the partitions that the topic had until now */
     void put(TopicState topic, List<PartitionState> before) {
@@ -34,9 +38,9 @@ final class PartitionIndex {
             PartitionState partition = partitions.get(next - 1);
             if (next > before.size() || !partition.equals(before.get(next - 1))) {
                 noteMove(partition);
-                loads.count(partition.replicas(), 1);
+                count(partition, 1);
                 if (next <= before.size()) {
-                    loads.count(before.get(next - 1).replicas(), -1);
+                    count(before.get(next - 1), -1);
                 }
             }
             if (next == partitions.size() || partitions.get(next).groupId() != partition.groupId() + 1) {
@@ -52,6 +56,13 @@ final class PartitionIndex {
         }
     }
 
+    private void count(PartitionState partition, int change) {
+        loads.count(partition.replicas(), change);
+        if (!partition.isSettled()) {
+            partition.holders().forEach(member -> inMoves.merge(MemberId.node(member), change, Integer::sum));
+        }
+    }
+
     private void noteMove(PartitionState partition) {
         if (partition.isSettled()) {
             moving.remove(partition.groupId());
@@ -64,7 +75,7 @@ final class PartitionIndex {
         toResize.remove(topic.name());
         for (PartitionState partition : topic.partitions()) {
             runs.remove(partition.groupId());
-            loads.count(partition.replicas(), -1);
+            count(partition, -1);
             moving.remove(partition.groupId());
         }
     }
@@ -77,6 +88,10 @@ final class PartitionIndex {
         Run run = found.getValue();
         return Optional.of(
                 new GroupName(groupId, run.topic(), run.firstPartition() + (int) (groupId - found.getKey())));
+    }
+
+    boolean isInMove(NodeId node) {
+        return inMoves.getOrDefault(node, 0) > 0;
     }
 
     NodeLoads loads() {
