@@ -75,10 +75,20 @@ class LauncherTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @CsvSource({"cluster,-Xmx2g", "explain,-Xmx2g", "recover,-Xmx2g", "support,-Xmx2g", "read,-Xmx512m"})
+    @CsvSource({"cluster,2g", "explain,2g", "recover,2g", "support,2g", "topic accept-loss,2g", "topic list,512m"})
     @DisplayName("allows a larger heap to the commands that hold the state of every replica")
-    void heapOfCommand(String verb, String option) throws Exception {
-        assertTrue(run(Map.of(), verb).lines().contains(option));
+    void heapOfCommand(String command, String heap) throws Exception {
+        assertEquals(heap, last(run(Map.of(), command.split(" ")).lines(), "-Xmx"));
+    }
+
+    @ParameterizedTest(name = "{0} MiB and \"{1}\"")
+    @CsvSource({"8191,'',512m", "8192,'',2g", "8192,-Xmx300m,300m", "4096,-Xmx3g,3g"})
+    @DisplayName("withholds the larger heap of a command in a small container, and lets the user's heap win")
+    void heapOfCommandInContainer(long mebibytes, String options, String heap) throws Exception {
+        limitContainer(mebibytes << 20);
+
+        assertEquals(
+                heap, last(run(Map.of("QUORATE_JAVA_OPTS", options), "cluster").lines(), "-Xmx"));
     }
 
     @ParameterizedTest
