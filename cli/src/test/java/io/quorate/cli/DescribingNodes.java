@@ -33,6 +33,9 @@ final class DescribingNodes implements AutoCloseable {
     /** These nodes fail when they should send the topics. */
     final Set<Integer> failing = ConcurrentHashMap.newKeySet();
 
+    /** Changes each answer that should have the topics. */
+    volatile Consumer<DescribeClusterResponse.Builder> whole = view -> {};
+
     private final List<Server> servers = new ArrayList<>();
     private final List<DescribeClusterResponse> views = new CopyOnWriteArrayList<>();
 
@@ -45,6 +48,7 @@ final class DescribingNodes implements AutoCloseable {
                 .setLeaderId(1)
                 .setGeneration(1)
                 .setLastIndex(9)
+                .setCommitIndex(9)
                 .setAppliedIndex(9)
                 .addAllVoters(List.of(1, 2, 3));
         for (int id = 1; id <= nodes; id++) {
@@ -137,6 +141,7 @@ final class DescribingNodes implements AutoCloseable {
                 return;
             } else {
                 sentTopics.add(id);
+                whole.accept(view);
             }
             if (view.getLocalGroupsCount() > 0) {
                 sentGroups.add(id);

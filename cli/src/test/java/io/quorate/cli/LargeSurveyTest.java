@@ -8,13 +8,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.CliUnderTest.Ran;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.client.ClientConfig;
+import io.quorate.client.Tls;
 import io.quorate.client.grpc.DirectChannels;
 import io.quorate.node.server.QuorateServer;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.NodeState;
+import io.quorate.wire.tls.CertificateAuthority;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -106,6 +109,32 @@ class LargeSurveyTest {
     }
 
     @Test
+    @DisplayName("believes a current node of a large cluster that has no topic to show")
+    void noTopics() throws IOException {
+        try (DescribingNodes nodes = large()) {
+            nodes.whole = DescribeClusterResponse.Builder::clearTopics;
+
+            Ran ran = run(nodes.address(1), "cluster status");
+
+            assertEquals(0, ran.exitCode(), ran::err);
+            assertEquals(List.of(1), nodes.sentTopics);
+        }
+    }
+
+    @Test
+    @DisplayName("does not believe nodes of a large cluster that have no topic because they have restarted meanwhile")
+    void restartedSources() throws IOException {
+        try (DescribingNodes nodes = large()) {
+            nodes.whole = view -> view.clearTopics().getMetadataBuilder().clearAppliedIndex();
+
+            assertEquals(
+                    ExitCode.UNAVAILABLE,
+                    run(nodes.address(1), "cluster status").exitCode());
+            assertEquals(List.of(1, 2, 3), nodes.sentTopics);
+        }
+    }
+
+    @Test
     @DisplayName("asks for no topics, and only the first node for its replicas, to list the nodes of a large cluster")
     void onlyNodes() throws IOException {
         try (DescribingNodes nodes = large()) {
@@ -153,5 +182,48 @@ class LargeSurveyTest {
             assertEquals(0, above.getTopicsCount());
             assertEquals(2, above.getLocalGroupsCount());
         }
+    }
+
+    @Test
+    @DisplayName("cannot count hidden partitions by its limit, if its user may not describe the cluster")
+    void hiddenPartitions() throws Exception {
+        CertificateAuthority ca = CertificateAuthority.create("verbs");
+        ca.own().write(file("ca.crt"), file("ca.key"));
+        ca.issueNode(1, List.of("127.0.0.1")).write(file("node.crt"), file("node.key"));
+        for (String user : List.of("admin", "ann")) {
+            ca.issueUser(user).write(file(user + ".crt"), file(user + ".key"));
+        }
+        Files.writeString(file("first"), "admin:not used here");
+        Map<String, String> secured = Map.of(
+                "QUORATE_TLS_CA_FILE", file("ca.crt").toString(),
+                "QUORATE_TLS_CERT_FILE", file("node.crt").toString(),
+                "QUORATE_TLS_KEY_FILE", file("node.key").toString(),
+                "QUORATE_AUTH_ADMIN_FILE", file("first").toString());
+        try (QuorateServer server = OneNode.start(directory, secured)) {
+            String address = "127.0.0.1:" + server.clientPort();
+            for (String line : List.of("topic create orders --partitions 2", "user add ann --no-password")) {
+                Ran ran = run(address, line + " --ca-file ca.crt --cert-file admin.crt --key-file admin.key");
+                assertEquals(0, ran.exitCode(), ran::err);
+            }
+
+            assertTrue(leavesOutTopics(address, "admin"));
+            assertFalse(leavesOutTopics(address, "ann"));
+        }
+    }
+
+    private boolean leavesOutTopics(String address, String user) {
+        Tls tls = Tls.trusting(file("ca.crt")).withCertificate(file(user + ".crt"), file(user + ".key"));
+        try (DirectChannels channels =
+                new DirectChannels(ClientConfig.of(address).withTls(tls))) {
+            return ClusterServiceGrpc.newBlockingStub(channels.to(address))
+                    .describeCluster(DescribeClusterRequest.newBuilder()
+                            .setSurveyLimit(1)
+                            .build())
+                    .getTopicsLeftOut();
+        }
+    }
+
+    private Path file(String name) {
+        return directory.resolve(name);
     }
 }

@@ -276,6 +276,31 @@ class AdminTest {
     }
 
     @Test
+    @DisplayName("believes the first current node of a large cluster that has no topic to show")
+    void describeManyNodesWithNoVisibleTopic() {
+        connectToLargeCluster(0);
+        synchronized (cluster) {
+            cluster.topicExists = false;
+        }
+
+        assertEquals(20, client.admin().describeNodes().size());
+        assertEquals(1, cluster.count("AllTopics"));
+    }
+
+    @Test
+    @DisplayName("fails if three nodes of a large cluster have no topic because they have restarted meanwhile")
+    void describeManyRestartedNodes() {
+        connectToLargeCluster(0);
+        synchronized (cluster) {
+            cluster.topicExists = false;
+            cluster.restartsAfterSurvey = true;
+        }
+
+        assertThrows(QuorateException.class, () -> client.admin().describeNodes());
+        assertEquals(3, cluster.count("AllTopics"));
+    }
+
+    @Test
     @DisplayName("asks a single node by its address")
     void describeOne() {
         assertEquals(

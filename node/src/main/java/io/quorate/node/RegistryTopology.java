@@ -28,11 +28,6 @@ record RegistryTopology(MetadataService metadata, Peers peers, ClusterDescriptio
     }
 
     @Override
-    public int partitions() {
-        return metadata.registry().partitions();
-    }
-
-    @Override
     public List<String> topicsAfter(String name) {
         return metadata.registry().topics().tailMap(name).values().stream()
                 .filter(topic -> !topic.isInternal() && !topic.name().equals(name))

@@ -351,6 +351,12 @@ final class RequestRouter implements NodeApi {
     }
 
     @Override
+    public long surveySize() {
+        return loop.call(() ->
+                (long) metadata.registry().partitions() * metadata.members().size());
+    }
+
+    @Override
     public ClusterView viewWithoutTopics() {
         return loop.call(description::viewWithoutTopics);
     }

@@ -16,6 +16,7 @@ import io.quorate.v1.ClusterServiceGrpc.ClusterServiceStub;
 import io.quorate.v1.ConsumerGroup;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.Group;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
@@ -145,8 +146,7 @@ public final class ClusterProbe implements AutoCloseable {
         for (String source : sources) {
             Map<Integer, DescribeClusterResponse> whole =
                     describe(List.of(source), DescribeClusterRequest.getDefaultInstance(), patience);
-            // A node that has restarted meanwhile knows no topic yet.
-            if (whole.values().stream().anyMatch(answer -> answer.getTopicsCount() > 0)) {
+            if (whole.values().stream().anyMatch(answer -> knowsTopics(answer, answers))) {
                 answers.putAll(whole);
                 return answers;
             }
@@ -158,6 +158,16 @@ public final class ClusterProbe implements AutoCloseable {
                 "the nodes at " + String.join(", ", sources) + " have answered, but then did not send the topics",
                 "try again, with a longer --timeout",
                 null);
+    }
+
+    /** A node that has restarted since the survey may know no topic yet. Otherwise there is none for this user. */
+    private static boolean knowsTopics(DescribeClusterResponse whole, Map<Integer, DescribeClusterResponse> survey) {
+        Group now = whole.getMetadata();
+        DescribeClusterResponse before = survey.get(whole.getNodeId());
+        return whole.getTopicsCount() > 0
+                || (before != null
+                        && now.getCommitIndex() >= before.getMetadata().getCommitIndex()
+                        && now.getAppliedIndex() >= before.getMetadata().getAppliedIndex());
     }
 
     /**

@@ -116,6 +116,8 @@ public final class FakeCluster implements AutoCloseable {
     public boolean large;
     /** So many whole descriptions of a large cluster fail. */
     public int failingDescriptions;
+    /** The nodes of a large cluster lose their registry's progress after their answer to a survey. */
+    public boolean restartsAfterSurvey;
 
     final IntFunction<List<BindableService>> services;
 

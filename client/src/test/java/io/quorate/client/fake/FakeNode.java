@@ -259,6 +259,7 @@ public final class FakeNode {
             synchronized (cluster) {
                 if (cluster.large && request.hasSurveyLimit()) {
                     view.clearTopics().setTopicsLeftOut(true);
+                    view.getMetadataBuilder().setCommitIndex(cluster.restartsAfterSurvey ? 1 : 0);
                 } else if (cluster.large) {
                     cluster.note("AllTopics@" + id);
                     if (cluster.failingDescriptions-- > 0) {

@@ -158,7 +158,12 @@ public interface NodeApi {
         return new OwnView(view(), List.of(), 0, 0);
     }
 
-    /** Like {@link #view()}, but a node that has a {@link #topology()} leaves out all topics. */
+    /** Returns the partitions of {@link #view()} times the cluster's nodes, also before the node has caught up. */
+    default long surveySize() {
+        return 0;
+    }
+
+    /** Like {@link #view()}, but without topics. The default is for a node that knows none. */
     default ClusterView viewWithoutTopics() {
         return view();
     }

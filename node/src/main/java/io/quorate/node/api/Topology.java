@@ -30,9 +30,6 @@ public interface Topology {
 
     Version version();
 
-    /** Returns the number of partitions in all topics. */
-    int partitions();
-
     /** Returns the names of the users' topics that sort behind this one, in order. */
     List<String> topicsAfter(String name);
 

@@ -24,6 +24,7 @@ import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Marks;
+import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal.Reason;
@@ -278,6 +279,24 @@ class SnapshotTest {
                         .groups());
         append(3, 5);
         cluster.await("the replica has all records", () -> has(away, 5));
+    }
+
+    @Test
+    @DisplayName("counts the partitions of the registry's snapshot for a survey, after a restart without a majority")
+    void surveyWithoutMajority() {
+        changeSettingsOften();
+        List.of(1, 2, 3).forEach(id -> cluster.node(id).kill());
+
+        cluster.node(1).start();
+        cluster.run(1_000);
+
+        NodeApi alone = cluster.node(1).api();
+        int partitions = alone.view().topics().stream()
+                .mapToInt(topic -> topic.partitions().size())
+                .sum();
+        assertEquals(Optional.empty(), alone.topology());
+        assertTrue(partitions > 0);
+        assertEquals(3L * partitions, alone.surveySize());
     }
 
     @Test

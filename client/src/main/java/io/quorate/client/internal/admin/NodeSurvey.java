@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.admin;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.client.Admin.ClusterInfo;
 import io.quorate.client.Admin.GroupInfo;
 import io.quorate.client.Admin.NodeAnswer;
@@ -151,14 +153,18 @@ final class NodeSurvey {
             return;
         }
         describe(cluster, tasks, source.get(), WHOLE, cluster.config().requestTimeout(), (answer, topicsLeftOut) -> {
-            withoutTopics.remove(answer.address());
+            long surveyed =
+                    requireNonNull(withoutTopics.remove(answer.address())).commitIndex();
             answers.put(answer.address(), Optional.of(answer));
-            List<TopicInfo> topics = answer.view().map(ClusterInfo::topics).orElse(List.of());
-            // A node that has restarted meanwhile knows no topic yet.
-            if (!topics.isEmpty()) {
-                complete(topics);
-            } else if (attempts <= 1 && answer.error().isPresent()) {
-                result.completeExceptionally(answer.error().get());
+            // A node that has restarted meanwhile may know no topic yet. Otherwise there is none for this user.
+            Optional<ClusterInfo> informed = answer.view()
+                    .filter(view -> !view.topics().isEmpty() || view.metadata().commitIndex() >= surveyed);
+            if (informed.isPresent()) {
+                complete(informed.get().topics());
+            } else if (attempts <= 1) {
+                result.completeExceptionally(answer.error()
+                        .orElseGet(() -> Failure.refusal("NO_LEADER", "the node has not yet heard of the topics")
+                                .toException("description by " + answer.address(), Outcome.NOT_APPLIED)));
             } else {
                 askForTopics(attempts - 1);
             }

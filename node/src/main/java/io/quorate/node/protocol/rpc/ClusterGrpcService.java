@@ -8,6 +8,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.cluster.security.AccessMessages;
 import io.quorate.node.door.access.Grant;
+import io.quorate.node.door.access.Right;
 import io.quorate.node.door.access.VisibleCluster;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.v1.AcceptLossRequest;
@@ -25,6 +26,7 @@ import java.util.Set;
 /** Implements {@code quorate.v1.ClusterService} behind the door. Event loop only. */
 public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceImplBase {
     private static final long NO_LEADER_RETRY_MILLIS = 50;
+    private static final long FIXED_SURVEY_LIMIT = 150_000;
 
     private final String version;
     private final String commit;
@@ -56,7 +58,7 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
         if (request.hasOnlyTopic()) {
             return toProto(grant.clusterFor(request.getOnlyTopic()));
         }
-        if (request.hasSurveyLimit() && surveySize(grant) > Integer.toUnsignedLong(request.getSurveyLimit())) {
+        if (request.hasSurveyLimit() && grant.node().surveySize() > surveyLimit(request, grant)) {
             return toProto(grant.clusterWithoutTopics()).toBuilder()
                     .setTopicsLeftOut(true)
                     .build();
@@ -64,12 +66,11 @@ public final class ClusterGrpcService extends ClusterServiceGrpc.ClusterServiceI
         return toProto(grant.cluster());
     }
 
-    /** The number of partitions in the whole descriptions of all nodes. */
-    private static long surveySize(Grant grant) {
-        return grant.node()
-                .topology()
-                .map(known -> (long) known.partitions() * known.members().size())
-                .orElse(0L);
+    /** A caller that varies the limit finds the number of all partitions, also of those that it may not see. */
+    private static long surveyLimit(DescribeClusterRequest request, Grant grant) {
+        return grant.allows(Right.DESCRIBE_CLUSTER)
+                ? Integer.toUnsignedLong(request.getSurveyLimit())
+                : FIXED_SURVEY_LIMIT;
     }
 
     private static Refusal notLeader(DescribeClusterResponse view) {
