@@ -2,6 +2,7 @@
 package io.quorate.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
@@ -407,7 +408,15 @@ class VerbsOnOneNodeTest {
             assertEquals(0, fromStart.exitCode(), fromStart.err());
             assertTrue(fromStart.out().contains("2 readers from the start"), fromStart.out());
             assertTrue(fromStart.out().contains("fan · nothing appended"), fromStart.out());
+            assertFalse(fromStart.err().contains("are added"), fromStart.err());
         }
+        String alone = "bench fan/0 --warmup=0s --readers=2 --from-start --for=50ms";
+        String json = cli().run((alone + " -o json").split(" ", -1)).out().replace("\": ", "\":");
+        assertTrue(json.contains("\"load\":\"nothing appended\""), json);
+        assertTrue(json.contains("\"readers\":2,"), json);
+        Ran verified = cli().run((alone + " --records=20 --rate=1000 --verify").split(" ", -1));
+        assertTrue(verified.out().contains("acked 20 · read 20 · lost 0"), verified.out());
+        assertTrue(verified.err().contains("are added"), verified.err());
     }
 
     @Test
@@ -432,6 +441,9 @@ class VerbsOnOneNodeTest {
     void benchRefusesReaders() {
         Map.of(
                         "bench unread --readers=51", "--readers 51 is not 0 to 50",
+                        "bench unread --readers=1 --from-start --verify", "--verify needs appends",
+                        "bench unread --readers=1 --from-start --rate=5", "--rate needs appends",
+                        "bench unread --readers=1 --from-start --raw-disk=.", "--raw-disk needs appends",
                         "bench unread --discard", "add --readers 1",
                         "bench unread --readers=1 --discard", "name one: unread/0",
                         "bench unread --readers=1 --from-start", "--records 200000")

@@ -43,10 +43,9 @@ record BenchReport(
 
     List<String> lines() {
         List<String> lines = new ArrayList<>();
-        if (acknowledgedInAll + failed == 0
-                && delivery.filter(Delivery::fromStart).isPresent()) {
-            lines.add("bench     " + topic + " · nothing appended");
-        } else {
+        lines.add("bench     " + topic + " · " + shape);
+        if (acknowledgedInAll + failed > 0
+                || delivery.filter(Delivery::fromStart).isEmpty()) {
             lines.addAll(linesOfAppends());
         }
         machine.longestFlushNanos()
@@ -58,7 +57,7 @@ record BenchReport(
                 read.records(),
                 Durations.format(read.elapsedNanos()),
                 read.recordsPerSecond(),
-                read.readers())));
+                read.shape())));
         cpu().ifPresent(used -> {
             lines.add(String.format(
                     Locale.ROOT,
@@ -97,7 +96,6 @@ record BenchReport(
 
     private List<String> linesOfAppends() {
         List<String> lines = new ArrayList<>();
-        lines.add("bench     " + topic + " · " + shape);
         lines.add(String.format(
                 Locale.ROOT,
                 "acked     %,d records in %s · %,.0f records/s · %.1f MB/s · failed %,d",

@@ -183,7 +183,7 @@ public final class BenchVerb extends ClientVerb {
             TopicInfo topic = createIfMissing(client, where.topic());
             readers.check(topic.name(), partitionsOf(topic, where));
             Map<Integer, Long> begin = verify ? tails(client, topic, where) : Map.of();
-            if (readers.isFromStart() && records > 0) {
+            if (readers.isFromStart() && appends()) {
                 append(client, topic, where, load, form, measurement, machine);
             }
             Run run = readers.isFromStart()
@@ -228,6 +228,12 @@ public final class BenchVerb extends ClientVerb {
             throw CliException.usage(
                     "--rate and --records cannot be negative", "leave out the one that you do not need");
         }
+        if (!appends() && (verify || rate > 0 || rawDisk != null)) {
+            String option = verify ? "--verify" : rate > 0 ? "--rate" : "--raw-disk";
+            throw CliException.usage(
+                    option + " needs appends, and --from-start makes none without --records",
+                    "add --records 200000, or leave out " + option);
+        }
         if (rawDisk != null) {
             BenchDiskVerb.checkChunk(rawChunkBytes, "--raw-chunk-bytes");
         }
@@ -235,10 +241,16 @@ public final class BenchVerb extends ClientVerb {
                 rate, inFlight, records, duration.toNanos(), readers.isFromStart() ? 0 : warmup.toNanos(), keyed);
     }
 
+    private boolean appends() {
+        return !readers.isFromStart() || records > 0;
+    }
+
     private TopicInfo createIfMissing(QuorateClient client, String topic) {
         try {
             TopicInfo there = client.admin().describeTopic(topic);
-            terminal().error("topic " + topic + " exists already: the records of this run are added to it");
+            if (appends()) {
+                terminal().error("topic " + topic + " exists already: the records of this run are added to it");
+            }
             return there;
         } catch (QuorateException e) {
             if (!e.reason().equals("UNKNOWN_TOPIC")) {
@@ -271,6 +283,7 @@ public final class BenchVerb extends ClientVerb {
                     progress,
                     readers.isFromStart() ? () -> {} : machine::start);
             Delivery delivery = new Delivery(
+                    following.count(),
                     readers.describe(),
                     false,
                     following.count() * measurement.measured(),
@@ -294,8 +307,8 @@ public final class BenchVerb extends ClientVerb {
             long start = System.nanoTime();
             long before = reading.delivered();
             TimeUnit.NANOSECONDS.sleep(duration.toNanos());
-            Delivery delivery =
-                    new Delivery(readers.describe(), true, reading.delivered() - before, System.nanoTime() - start);
+            Delivery delivery = new Delivery(
+                    reading.count(), readers.describe(), true, reading.delivered() - before, System.nanoTime() - start);
             return new Run(Optional.of(delivery), machine.stop());
         }
     }
@@ -362,9 +375,10 @@ public final class BenchVerb extends ClientVerb {
         String loop = rate > 0
                 ? String.format(Locale.ROOT, "open loop, %,.0f records/s", rate)
                 : String.format(Locale.ROOT, "closed loop, %,d in flight", inFlight);
+        String shape = spread + size + batches.describe() + loop + " · warm-up " + Durations.format(warmup.toNanos());
         return new BenchReport(
                 topic.name(),
-                spread + size + batches.describe() + loop + " · warm-up " + Durations.format(warmup.toNanos()),
+                appends() ? shape : "nothing appended",
                 form.meanBytes(),
                 measurement.measured(),
                 measurement.acknowledged(),

@@ -17,8 +17,8 @@ final class ReaderOptions {
             names = "--readers",
             paramLabel = "N",
             defaultValue = "0",
-            description = "So many readers follow the topic, each with its own connections. In the closed loop, a "
-                    + "record is in flight until all of them have it.")
+            description = "So many readers, at most " + MAX_READERS + ", follow the topic, each with its own "
+                    + "connections. In the closed loop, a record is in flight until all of them have it.")
     private int count;
 
     @Option(
