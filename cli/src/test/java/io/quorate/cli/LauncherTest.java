@@ -66,6 +66,10 @@ class LauncherTest {
         "512 mb,-Xmx512m",
         "1GB,-Xmx1g",
         "1Gi,-Xmx1g",
+        "1.5GiB,-Xmx1536m",
+        "08.0625 g,-Xmx8256m",
+        "0.3g,-Xmx307m",
+        "400.5MiB,-Xmx410112k",
         "400000k,-Xmx400000k",
         "536870912,-Xmx536870912"
     })
@@ -92,7 +96,7 @@ class LauncherTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"lots", "1.5GiB", "GiB", "512 parsecs"})
+    @CsvSource({"lots", "1.GiB", ".5GiB", "1.2.3g", "1.5", "GiB", "512 parsecs"})
     @DisplayName("refuses an invalid heap size itself, before it starts Java")
     void noHeap(String text) throws Exception {
         Ran ran = run(Map.of("QUORATE_HEAP", text), "server");
@@ -108,6 +112,7 @@ class LauncherTest {
         "'',64,384m,384m,Serial",
         "960MiB,64,384m,384m,Serial",
         "1280MiB,64,384m,576m,Serial",
+        "1.5GiB,64,384m,640m,Serial",
         "2GiB,64,512m,640m,Serial",
         "08GiB,3,2048m,2048m,Serial",
         "4294967296,4,1024m,1024m,G1",
@@ -165,7 +170,10 @@ class LauncherTest {
         "QUORATE_MEMORY,4GiB,1024m,1024m,G1",
         "QUORATE_HEAP,384m,384m,384m,Serial",
         "QUORATE_DIRECT_MEMORY,1GiB,2048m,1g,G1",
-        "QUORATE_JAVA_OPTS,-Xmx3G,3g,3g,G1",
+        "QUORATE_JAVA_OPTS,-Xmx3G,3g,2048m,G1",
+        "QUORATE_JAVA_OPTS,-Xms1g,2048m,2048m,G1",
+        "QUORATE_JAVA_OPTS,-Xms0,2048m,2048m,G1",
+        "QUORATE_JAVA_OPTS,-Xms3g,3g,2048m,G1",
         "QUORATE_JAVA_OPTS,-XX:MaxDirectMemorySize=1g -XX:ActiveProcessorCount=2,2048m,1g,Serial",
         "QUORATE_JAVA_OPTS,-XX:+UseZGC,2048m,2048m,Z",
         "QUORATE_JAVA_OPTS,-XX:-UseSerialGC -XX:+UseParallelGC,2048m,2048m,Parallel"
@@ -175,6 +183,47 @@ class LauncherTest {
         limitContainer(8L << 30);
 
         assertChosen(Map.of(variable, value, "CORES", "8"), heap, direct, collector);
+    }
+
+    @ParameterizedTest(name = "{1} of {0}")
+    @CsvSource({"'',4g,4g", "8g,1g,1g", "8g,4g,2048m", "8g,6g,1242m", "8g,8g,384m", "1g,128m,128m"})
+    @DisplayName("fits the direct memory into what a user's heap leaves of the memory")
+    void directBesideOwnHeap(String memory, String heap, String direct) throws Exception {
+        assertChosen(Map.of("QUORATE_MEMORY", memory, "QUORATE_HEAP", heap), heap, direct, "Serial");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"server", "bench", "cluster", "topic"})
+    @DisplayName("raises a heap of its own choice to the user's initial heap")
+    void initialHeap(String verb) throws Exception {
+        assertEquals("3g", last(run(Map.of("QUORATE_JAVA_OPTS", "-Xms3g"), verb).lines(), "-Xmx"));
+    }
+
+    @Test
+    @DisplayName("refuses an initial heap above the user's own maximum, and names both")
+    void initialHeapAboveOwn() throws Exception {
+        assertRefused(
+                Map.of("QUORATE_JAVA_OPTS", "-Xms1g", "QUORATE_HEAP", "512m"),
+                "QUORATE_JAVA_OPTS asks for an initial heap of 1g, but the heap is set to 512m");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"QUORATE_MEMORY", "QUORATE_HEAP", "QUORATE_DIRECT_MEMORY"})
+    @DisplayName("says that the unit is missing if a size is a small number")
+    void missingUnit(String variable) throws Exception {
+        assertRefused(Map.of(variable, "8192"), variable + " is \"8192\", which has no unit and so means bytes");
+    }
+
+    @ParameterizedTest(name = "{0}={1}")
+    @CsvSource({"QUORATE_JAVA_OPTS,-XX:MaxRAMPercentage=75", "JAVA_TOOL_OPTIONS,-Xmx2g", "JDK_JAVA_OPTIONS,-Xmx2g"})
+    @DisplayName("tells a server which option for the heap has no effect")
+    void overridden(String variable, String option) throws Exception {
+        List<String> options = run(Map.of(variable, option), "server").lines();
+
+        assertEquals("384m", last(options, "-Xmx"));
+        assertTrue(
+                last(options, "-Dquorate.memory.reason=").endsWith("; " + option + " has no effect"),
+                options::toString);
     }
 
     @Test

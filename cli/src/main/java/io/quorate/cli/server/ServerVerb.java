@@ -93,8 +93,8 @@ public final class ServerVerb extends Verb {
             NodeConfig checked = NodeConfigLoader.load(config, context.environment(), overrides, memory);
             if (showConfig || check) {
                 terminal().flush();
-                memory.flatMap(NodeMemory::warning)
-                        .ifPresent(warning -> terminal().error("warning: " + warning));
+                memory.map(given -> given.warnings(checked)).orElse(List.of()).forEach(warning -> terminal()
+                        .error("warning: " + warning));
                 warningsAboutFiles(checked).forEach(warning -> terminal().error("warning: " + warning));
             } else {
                 memory.ifPresent(given -> log(given, checked));
@@ -118,7 +118,7 @@ public final class ServerVerb extends Verb {
                 config.nodeId().value(),
                 memory.describe(config),
                 System.getProperty("quorate.memory.collector"));
-        memory.warning().ifPresent(log::warn);
+        memory.warnings(config).forEach(log::warn);
     }
 
     private LogFormat logFormat() {

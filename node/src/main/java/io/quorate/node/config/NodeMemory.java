@@ -2,6 +2,8 @@
 package io.quorate.node.config;
 
 import io.quorate.node.text.ByteSize;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
@@ -67,13 +69,41 @@ public record NodeMemory(long totalBytes, long heapBytes, long directBytes, Stri
         return heapBytes + directBytes + JVM_BYTES;
     }
 
-    /** A warning if the node may grow beyond its memory. It starts anyway, because a light load needs much less. */
-    public Optional<String> warning() {
+    /** Says what does not fit. The node starts anyway, because a light load needs much less. */
+    public List<String> warnings(NodeConfig config) {
+        List<String> warnings = new ArrayList<>();
+        warning().ifPresent(warnings::add);
+        long tail = config.settings().maxTailBytes();
+        long inflight = config.settings().maxInflightBytes();
+        if (tail + inflight >= heapBytes) {
+            warnings.add(named(ConfigKeys.MAX_TAIL_BYTES, tail) + " and "
+                    + named(ConfigKeys.MAX_INFLIGHT_BYTES, inflight)
+                    + " do not fit into " + ByteSize.format(heapBytes) + " of heap, so a heavy load may end this node;"
+                    + " lower them, or raise QUORATE_MEMORY or QUORATE_HEAP");
+        }
+        long unread = config.maxUnreadBytes();
+        if (unread + unread / 4 >= directBytes) {
+            warnings.add(
+                    named(ConfigKeys.MAX_UNREAD_BYTES, unread) + " and a quarter more for unary calls do not fit into "
+                            + ByteSize.format(directBytes) + " of direct memory, so a heavy load may close connections;"
+                            + " lower it, or raise QUORATE_MEMORY or QUORATE_DIRECT_MEMORY");
+        }
+        return warnings;
+    }
+
+    private static String named(ConfigKey<Long> key, long bytes) {
+        return key.name() + " (" + ByteSize.format(bytes) + ")";
+    }
+
+    /** A warning if the node may grow beyond its memory. */
+    Optional<String> warning() {
         if (totalBytes == 0 || neededBytes() <= totalBytes) {
             return Optional.empty();
         }
         return Optional.of("under load this node may take " + ByteSize.format(neededBytes()) + ", but it has "
-                + ByteSize.format(totalBytes) + " (" + reason + "); give it more memory"
+                + ByteSize.format(totalBytes) + " (" + reason + ")"
+                + (totalBytes / 4 > PLAIN_HEAP_BYTES ? ", so its budgets keep their smallest defaults" : "")
+                + "; give it more memory"
                 + (heapBytes > PLAIN_HEAP_BYTES || directBytes > PLAIN_HEAP_BYTES
                         ? ", or less heap and direct memory"
                         : ""));

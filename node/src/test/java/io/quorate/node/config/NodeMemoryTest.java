@@ -2,6 +2,7 @@
 package io.quorate.node.config;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +37,8 @@ class NodeMemoryTest {
         "8g,768m,2g,128 128 256",
         "8g,2g,768m,128 128 256",
         "8g,3g,3g,192 341 682",
+        "8g,4g,2g,192 341 682",
+        "8g,6g,1242m,192 207 414",
         "8g,6g,6g,64 64 128"
     })
     @DisplayName("fit a heap and a direct memory that an operator has set, and do not grow because of them")
@@ -66,9 +69,39 @@ class NodeMemoryTest {
                 Optional.of("under load this node may take 960MiB, but it has 512MiB (a test); give it more memory"),
                 memory("512m", "384m", "384m").flatMap(NodeMemory::warning));
         assertEquals(
-                Optional.of("under load this node may take 4288MiB, but it has 4GiB (a test); give it more memory, or"
-                        + " less heap and direct memory"),
+                Optional.of("under load this node may take 4288MiB, but it has 4GiB (a test), so its budgets keep their"
+                        + " smallest defaults; give it more memory, or less heap and direct memory"),
                 memory("4g", "2g", "2g").flatMap(NodeMemory::warning));
+        assertTrue(memory("8g", "8g", "384m")
+                .flatMap(NodeMemory::warning)
+                .orElseThrow()
+                .contains("smallest defaults"));
+    }
+
+    @Test
+    @DisplayName("come with a warning if they cannot fit into the heap or into the direct memory")
+    void tooLarge() {
+        assertEquals(
+                List.of("limits.max_tail_bytes (4GiB) and limits.max_inflight_bytes (64MiB) do not fit into 384MiB of"
+                        + " heap, so a heavy load may end this node; lower them, or raise QUORATE_MEMORY or"
+                        + " QUORATE_HEAP"),
+                warnings(memory("0", "384m", "384m"), "limits.max_tail_bytes=4GiB"));
+        assertEquals(
+                List.of("limits.max_unread_bytes (128MiB) and a quarter more for unary calls do not fit into 16MiB of"
+                        + " direct memory, so a heavy load may close connections; lower it, or raise QUORATE_MEMORY"
+                        + " or QUORATE_DIRECT_MEMORY"),
+                warnings(memory("0", "384m", "16m")));
+    }
+
+    @ParameterizedTest(name = "{0} with {1} of heap and {2} of direct memory")
+    @CsvSource({"0,384m,384m", "0,256m,256m", "1280m,384m,576m", "2g,512m,640m", "8g,6g,1242m", "1t,8g,8g"})
+    @DisplayName("come without a warning if they are the defaults")
+    void defaultsFit(String total, String heap, String direct) {
+        assertEquals(List.of(), warnings(memory(total, heap, direct)));
+    }
+
+    private static List<String> warnings(Optional<NodeMemory> memory, String... settings) {
+        return memory.orElseThrow().warnings(load(memory, settings));
     }
 
     @Test
