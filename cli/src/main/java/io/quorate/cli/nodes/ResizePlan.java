@@ -5,6 +5,7 @@ import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.config.HostPort;
+import io.quorate.node.feature.Feature;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Node;
 import io.quorate.v1.NodeStanding;
@@ -106,7 +107,7 @@ record ResizePlan(List<Integer> staying, SortedMap<Integer, String> added, List<
                 .findFirst();
     }
 
-    private Optional<String> whyNotUp(DescribeClusterResponse view, Node node) {
+    private static Optional<String> whyNotUp(DescribeClusterResponse view, Node node) {
         String name = "node " + node.getNodeId();
         if (node.getStanding() == NodeStanding.NODE_STANDING_ADDED) {
             // A second run keeps the address of the first, even if its --peer differs.
@@ -119,9 +120,21 @@ record ResizePlan(List<Integer> staying, SortedMap<Integer, String> added, List<
         return takesPart ? Optional.empty() : Optional.of(name + " takes no part; quorate cluster status says why");
     }
 
-    /** In a small cluster, a learner is still to get its vote. */
-    private boolean learns(DescribeClusterResponse view, Node node) {
-        return staying.size() > MetadataLimits.VOTERS
+    /** Judges by the present members: a learner that is to vote in the end may have to wait until others have left. */
+    private static boolean allVote(DescribeClusterResponse view) {
+        int voters = view.getTopicsList().stream()
+                .mapToInt(Topic::getReplicationFactor)
+                .reduce(MetadataLimits.VOTERS, Math::max);
+        return view.getFeatureLevel() < Feature.LEARNERS.level()
+                || view.getNodesList().stream()
+                                .filter(node -> ClusterCalls.hasJoined(view, node))
+                                .count()
+                        <= voters;
+    }
+
+    /** Where all nodes vote, a learner is still to get its vote. */
+    private static boolean learns(DescribeClusterResponse view, Node node) {
+        return !allVote(view)
                 && view.getMetadata().getFollowersList().stream()
                         .anyMatch(follower -> follower.getNodeId() == node.getNodeId() && follower.getMatchIndex() > 0);
     }

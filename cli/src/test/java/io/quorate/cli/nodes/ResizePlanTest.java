@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 class ResizePlanTest {
     private static final Optional<String> PEER = Optional.of("log-{id}:7500");
 
-    private final DescribeClusterResponse.Builder view = DescribeClusterResponse.newBuilder();
+    private final DescribeClusterResponse.Builder view =
+            DescribeClusterResponse.newBuilder().setFeatureLevel(2);
 
     ResizePlanTest() {
         List.of(1, 2, 3).forEach(id -> node(id, NodeStanding.NODE_STANDING_ACTIVE, true));
@@ -83,6 +84,39 @@ class ResizePlanTest {
 
         view.getMetadataBuilder().getFollowersBuilder(0).setMatchIndex(0);
         assertEquals(Optional.of("node 5 takes no part; quorate cluster status says why"), whyNotReached(6));
+    }
+
+    /** Nodes 4 and 5 learn, and the others vote. */
+    private void growToSeven() {
+        for (int id = 4; id <= 7; id++) {
+            node(id, NodeStanding.NODE_STANDING_ACTIVE, id > 5);
+            view.getNodesBuilder(id - 1).setMember(true);
+            view.getMetadataBuilder().addFollowersBuilder().setNodeId(id).setMatchIndex(9);
+        }
+    }
+
+    @Test
+    @DisplayName("to any smaller size begins although learners stay, which get their votes only when others leave")
+    void shrinksWithLearners() {
+        growToSeven();
+
+        for (int count = 3; count <= 7; count++) {
+            assertEquals(
+                    Optional.empty(), ResizePlan.of(view.build(), count, PEER).whyNotAllUp(view.build()));
+        }
+    }
+
+    @Test
+    @DisplayName("waits for all votes of seven nodes below feature level 2, or if a topic has seven replicas")
+    void allOfSevenVote() {
+        growToSeven();
+        Optional<String> obstacle = Optional.of("node 4 takes no part; quorate cluster status says why");
+
+        view.setFeatureLevel(1);
+        assertEquals(obstacle, whyNotReached(7));
+
+        view.setFeatureLevel(2).getTopicsBuilder(0).setReplicationFactor(7);
+        assertEquals(obstacle, whyNotReached(7));
     }
 
     private Optional<String> whyNotReached(int count) {
