@@ -384,7 +384,7 @@ final class ClusterReconciler {
 
     /** Chooses the nodes for further partitions of a topic with these settings. */
     List<List<NodeId>> place(int count, int replicationFactor, TopicSettings settings) {
-        return new Placement(holders(), zones(), registry.loads())
+        return new Placement(holders(), zones(), registry.loads(), peers::isKnownDown)
                 .place(count, replicationFactor, settings.get(TopicSetting.LEADER_ZONE));
     }
 

@@ -22,6 +22,9 @@ public final class Peers {
     /** How long a second process is remembered. It reconnects every second while it runs. */
     private static final long SECOND_WITHIN_MILLIS = 5_000;
 
+    /** The nodes of a cluster do not start at the same moment. A peer has this long to be heard for the first time. */
+    private static final long FIRST_CONTACT_WITHIN_MILLIS = 10_000;
+
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private static final class Peer {
@@ -39,6 +42,7 @@ public final class Peers {
     }
 
     private final Clock clock;
+    private final long startNanos;
     private final NodeId self;
     private final Predicate<NodeId> trusted;
     private final SortedMap<NodeId, Peer> peers = new TreeMap<>();
@@ -50,6 +54,7 @@ public final class Peers {
     /** @param trusted whether a node's messages count */
     public Peers(Clock clock, NodeId self, Predicate<NodeId> trusted) {
         this.clock = clock;
+        this.startNanos = clock.nanoTime();
         this.self = self;
         this.trusted = trusted;
     }
@@ -162,6 +167,13 @@ public final class Peers {
         }
         Peer peer = peers.get(node);
         return peer != null && !peer.broken && lastContactMillis(node).orElse(Long.MAX_VALUE) <= UP_WITHIN_MILLIS;
+    }
+
+    /** Whether the node is not up, unless this node has just started and has not heard it yet. */
+    boolean isKnownDown(NodeId node) {
+        return !isUp(node)
+                && (lastContactMillis(node).isPresent()
+                        || clock.nanoTime() - startNanos > FIRST_CONTACT_WITHIN_MILLIS * NANOS_PER_MILLI);
     }
 
     /** Whether the node is both up and trusted. */

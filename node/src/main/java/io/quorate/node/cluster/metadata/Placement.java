@@ -7,15 +7,19 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * Chooses the nodes for new partitions. It takes the nodes that hold the fewest replicas, as far as the {@link Zones}
- * allow. Among them, the node that is preferred leader least often comes first. Ties are broken by id, so the same
- * registry always gives the same placement.
+ * allow, and a node that is down only if no other one fits. Among them, the node that is preferred leader least often
+ * comes first. Ties are broken by id, so the same input always gives the same placement.
  */
 public final class Placement {
     private final Zones zones;
+    private final Set<NodeId> down = new TreeSet<>();
     private final NavigableMap<NodeId, Integer> replicas = new TreeMap<>();
     /** How often each node is the preferred leader. */
     private final NavigableMap<NodeId, Integer> preferredLeaders = new TreeMap<>();
@@ -25,14 +29,17 @@ public final class Placement {
      * @param existing the nodes of each existing partition, with the preferred leader first
      */
     public Placement(Iterable<NodeId> nodes, Zones zones, Iterable<List<NodeId>> existing) {
-        this(nodes, zones, NodeLoads.of(existing));
+        this(nodes, zones, NodeLoads.of(existing), node -> false);
     }
 
-    Placement(Iterable<NodeId> nodes, Zones zones, NodeLoads existing) {
+    Placement(Iterable<NodeId> nodes, Zones zones, NodeLoads existing, Predicate<NodeId> isDown) {
         this.zones = zones;
         for (NodeId node : nodes) {
             replicas.put(node, existing.replicas(node));
             preferredLeaders.put(node, existing.preferredLeaders(node));
+            if (isDown.test(node)) {
+                down.add(node);
+            }
         }
     }
 
@@ -51,7 +58,8 @@ public final class Placement {
      */
     private List<NodeId> placeOne(int replicationFactor, String leaderZone) {
         List<NodeId> byLoad = new ArrayList<>(replicas.keySet());
-        byLoad.sort(Comparator.comparing((NodeId node) -> replicas.getOrDefault(node, 0))
+        byLoad.sort(Comparator.comparing((NodeId node) -> down.contains(node))
+                .thenComparing(node -> replicas.getOrDefault(node, 0))
                 .thenComparing(preferredLeaders::get));
         List<NodeId> chosen = new ArrayList<>(zones.choose(byLoad, replicationFactor, leaderZone));
         chosen.sort(Comparator.comparing((NodeId node) -> preferredLeaders.getOrDefault(node, 0))
