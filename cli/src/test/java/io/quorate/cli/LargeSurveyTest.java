@@ -15,6 +15,7 @@ import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.NodeState;
+import io.quorate.v1.ReplicaRole;
 import io.quorate.wire.tls.CertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,6 +51,71 @@ class LargeSurveyTest {
             assertEquals(0, run(nodes.address(1), "cluster status").exitCode());
 
             assertEquals(List.of(1, 2, 3), nodes.sentTopics.stream().sorted().toList());
+        }
+    }
+
+    @Test
+    @DisplayName("takes no addresses from a removed node that is first in the bootstrap list")
+    void removedNode() throws IOException {
+        try (DescribingNodes nodes = new DescribingNodes(4, 0)) {
+            List.of(2, 3, 4).forEach(node -> nodes.change(node, view -> view.removeNodes(0)));
+            nodes.change(1, view -> {
+                view.clearMetadata().getMetadataBuilder().setRole(ReplicaRole.REPLICA_ROLE_FAILED);
+                view.getNodesBuilderList().stream().skip(1).forEach(node -> node.clearClientAddress());
+            });
+
+            Ran ran = run(nodes.address(1) + "," + nodes.address(2), "node list");
+
+            assertEquals(
+                    3, ran.out().lines().filter(line -> line.contains("\tup\t")).count(), ran::toString);
+        }
+    }
+
+    @Test
+    @DisplayName("marks the voters in the list of nodes, unless the cluster is small")
+    void voters() throws IOException {
+        try (DescribingNodes nodes = new DescribingNodes(6, 0);
+                DescribingNodes few = new DescribingNodes(3, 0)) {
+            String text = run(nodes.address(1), "node list").out();
+            String json = run(nodes.address(1), "node list -o json").out();
+
+            assertTrue(text.matches("(?s).*\n3\t[^\n]*\tyes\n4\t[^\n]*\tno\n.*"), text);
+            assertTrue(json.matches("(?s).*\"voter\":true},\\{\"nodeId\":4,[^}]*\"voter\":false.*"), json);
+            assertFalse(run(few.address(1), "node list").out().contains("yes"));
+            assertFalse(run(few.address(1), "node list -o json").out().contains("voter"));
+        }
+    }
+
+    @Test
+    @DisplayName("warns once of a drained node, though every node tells of it")
+    void drainedOnce() throws IOException {
+        try (DescribingNodes nodes = new DescribingNodes(3, 0)) {
+            List.of(1, 2, 3).forEach(node -> nodes.change(node, view -> view.addWarnings("node 2 is drained")));
+
+            assertEquals(
+                    List.of("warning: node 2: is drained"),
+                    run(nodes.address(1), "cluster status")
+                            .out()
+                            .lines()
+                            .filter(line -> line.contains("drained"))
+                            .toList());
+        }
+    }
+
+    @Test
+    @DisplayName("cannot tell whether a partition without a leader is damaged while replicas do not answer")
+    void lossUnknown() throws IOException {
+        try (DescribingNodes nodes = new DescribingNodes(3, 1)) {
+            nodes.change(
+                    1, view -> view.getNodesBuilderList().stream().skip(1).forEach(node -> node.clearClientAddress()
+                            .setState(NodeState.NODE_STATE_DOWN)));
+
+            Ran ran = run(nodes.address(1), "topic accept-loss orders-0/1");
+
+            assertEquals(ExitCode.UNAVAILABLE, ran.exitCode(), ran::toString);
+            assertTrue(
+                    ran.err().contains("cannot tell whether orders-0/1 is damaged: no answer from node 2, node 3"),
+                    ran::err);
         }
     }
 

@@ -31,6 +31,7 @@ import io.quorate.v1.User;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -65,7 +66,7 @@ public final class ClusterProbe implements AutoCloseable {
     /** So many nodes of a large cluster are asked for the topics, one after the other, until one answers. */
     private static final int SOURCES_OF_TOPICS = 3;
 
-    /** The last in this order knows the topics and their leaders best. */
+    /** The last in this order knows the nodes, the topics and their leaders best. */
     private static final Comparator<DescribeClusterResponse> KNOWLEDGE = Comparator.comparingLong(
                     (DescribeClusterResponse answer) -> answer.getMetadata().getGeneration())
             .thenComparingLong(answer -> answer.getMetadata().getAppliedIndex())
@@ -323,7 +324,8 @@ public final class ClusterProbe implements AutoCloseable {
             }
         }
         List<String> others = new ArrayList<>();
-        List<Node> nodes = answers.values().iterator().next().getNodesList();
+        // A node that was removed, or waits for its admission, knows no addresses.
+        List<Node> nodes = Collections.max(answers.values(), KNOWLEDGE).getNodesList();
         for (Node node : nodes) {
             String address = addressOf(node);
             if (!answers.containsKey(node.getNodeId())

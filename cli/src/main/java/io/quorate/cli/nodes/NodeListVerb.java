@@ -12,7 +12,10 @@ import io.quorate.cli.output.Table;
 import io.quorate.cli.output.TableOutput;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -31,29 +34,47 @@ final class NodeListVerb extends ClientVerb {
 
     @Override
     public Integer call() {
-        List<NodeView> nodes;
+        ClusterSnapshot cluster;
         try (ClusterProbe probe = new ClusterProbe(clientConfig(), terminal()::error)) {
-            nodes = ClusterSnapshot.of(probe.answersAboutNodes(bootstrap().addresses(), timeout())
-                            .values())
-                    .nodes();
+            cluster = ClusterSnapshot.of(
+                    probe.answersAboutNodes(bootstrap().addresses(), timeout()).values());
         }
+        List<Integer> voters = cluster.chosenVoters();
         OutputFormat chosen = output.format(terminal());
         if (chosen == OutputFormat.JSON) {
             terminal()
                     .println(Json.write(Json.object(
-                            "nodes", nodes.stream().map(NodeText::json).toList())));
+                            "nodes",
+                            cluster.nodes().stream()
+                                    .map(node -> json(node, voters))
+                                    .toList())));
             return ExitCode.OK;
         }
-        Table table = new Table("NODE", "CLIENT", "PEER", "STATE", "RELEASE");
-        for (NodeView node : nodes) {
-            table.row(
-                    node.id(),
-                    NodeText.orUnknown(node.clientAddress()),
-                    node.peerAddress(),
-                    NodeText.state(node),
-                    NodeText.orUnknown(node.version()));
+        List<String> heads = new ArrayList<>(List.of("NODE", "CLIENT", "PEER", "STATE", "RELEASE"));
+        if (!voters.isEmpty()) {
+            heads.add("VOTER");
+        }
+        Table table = new Table(heads.toArray(String[]::new));
+        for (NodeView node : cluster.nodes()) {
+            Object[] cells = {
+                node.id(),
+                NodeText.orUnknown(node.clientAddress()),
+                node.peerAddress(),
+                NodeText.state(node),
+                NodeText.orUnknown(node.version()),
+                voters.contains(node.id()) ? "yes" : "no"
+            };
+            table.row(Arrays.copyOf(cells, heads.size()));
         }
         chosen.print(terminal(), table);
         return ExitCode.OK;
+    }
+
+    private static Map<String, Object> json(NodeView node, List<Integer> voters) {
+        Map<String, Object> object = NodeText.json(node);
+        if (!voters.isEmpty()) {
+            object.put("voter", voters.contains(node.id()));
+        }
+        return object;
     }
 }

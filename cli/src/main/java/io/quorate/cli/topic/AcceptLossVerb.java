@@ -15,11 +15,13 @@ import io.quorate.client.grpc.DirectChannels;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot.State;
 import io.quorate.v1.AcceptLossRequest;
 import io.quorate.v1.AcceptLossResponse;
 import io.quorate.v1.ClusterServiceGrpc;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -98,6 +100,19 @@ final class AcceptLossVerb extends ClientVerb {
     }
 
     private static List<NodeView> damaged(ClusterSnapshot cluster, GroupView partition) {
+        String unanswered = cluster.nodes().stream()
+                .filter(node -> partition.replicas().contains(node.id()))
+                .filter(node -> node.state() == State.DOWN || node.state() == State.SILENT)
+                .map(node -> "node " + node.id())
+                .collect(Collectors.joining(", "));
+        if (!partition.hasLeader() && partition.quarantined().isEmpty() && !unanswered.isEmpty()) {
+            throw new CliException(
+                    ExitCode.UNAVAILABLE,
+                    "UNAVAILABLE",
+                    "cannot tell whether " + partition.name() + " is damaged: no answer from " + unanswered,
+                    "start the missing nodes; quorate cluster status shows them",
+                    null);
+        }
         if (partition.hasLeader() || partition.quarantined().isEmpty()) {
             throw new CliException(
                     ExitCode.PRECONDITION,

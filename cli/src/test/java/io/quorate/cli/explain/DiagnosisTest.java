@@ -319,6 +319,12 @@ class DiagnosisTest {
                         List.of(Cause.REGISTRY_WITHOUT_LEADER),
                         List.of("topics cannot be created, altered or deleted")),
                 new Case(
+                        "the registry has no leader, and a node is down",
+                        new World().withoutRegistryLeader().down(3),
+                        How.DEGRADED,
+                        List.of(Cause.NODE_DOWN, Cause.REGISTRY_WITHOUT_LEADER),
+                        List.of("2 of 3 nodes can take part; missing: node 3")),
+                new Case(
                         "no such topic",
                         new World().withoutTopic(),
                         How.OUTAGE,

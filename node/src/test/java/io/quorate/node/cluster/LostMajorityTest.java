@@ -273,7 +273,7 @@ class LostMajorityTest {
         assertTrue(opened.contains("voters [n1 (tenure 1)]"), opened);
         replace(2);
         String changes = cluster.events(1, EventKind.RAFT).toString();
-        assertTrue(changes.contains("n2 (tenure ") && !changes.contains("n6553"), changes);
+        assertTrue(changes.contains("voters are now 1; learners: 2, 3,") && !changes.contains("n6553"), changes);
     }
 
     @Test

@@ -7,9 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.EventKind;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.Health;
@@ -30,6 +35,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 @DisplayName("The registry of more than five nodes")
 class VotersTest {
@@ -183,6 +189,43 @@ class VotersTest {
         assertEquals(after, voters());
         assertTrue(learners().contains(lost));
         assertTrue(cluster.node(lost).api().isReady());
+    }
+
+    @Test
+    @DisplayName("says once in the leader's log who loses and gets a vote, and names the nodes in its events")
+    void tellsOfChange() {
+        startIn("aaabbbccc");
+        int lost = followingVoter();
+        List<Integer> before = voters();
+        Logger logger = (Logger) LoggerFactory.getLogger("io.quorate.node.cluster.metadata.RegistryMembers");
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        logger.setLevel(Level.INFO);
+        try {
+            cluster.node(lost).kill();
+            cluster.run(REPLACE_VOTER_AFTER_MILLIS + 3_000);
+        } finally {
+            logger.setLevel(null);
+            logger.detachAppender(log);
+        }
+
+        int successor = voters().stream()
+                .filter(node -> !before.contains(node))
+                .findFirst()
+                .orElseThrow();
+        assertEquals(
+                List.of("the registry changes its voters: node " + lost
+                        + " loses its vote, because it has been down or without progress for "
+                        + REPLACE_VOTER_AFTER_MILLIS / 1_000 + " s; node " + successor + " gets a vote instead"),
+                log.list.stream().map(ILoggingEvent::getFormattedMessage).toList());
+        String events = cluster.events(registry().leaderId(), EventKind.RAFT).toString();
+        assertTrue(events.contains("voters change from " + listed(before) + " to " + listed(voters())), events);
+        assertTrue(events.contains("voters are now " + listed(voters()) + "; learners: " + listed(learners())), events);
+    }
+
+    private static String listed(List<Integer> nodes) {
+        return nodes.stream().sorted().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
     @Test

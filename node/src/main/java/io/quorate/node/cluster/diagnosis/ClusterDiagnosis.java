@@ -15,6 +15,8 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -82,12 +84,19 @@ public final class ClusterDiagnosis {
     /** Returns each of the nodes' own warnings once, with the nodes that give it. They do not affect the health. */
     public static List<String> warnings(Collection<DescribeClusterResponse> answers) {
         Map<String, List<String>> nodesByWarning = new LinkedHashMap<>();
+        Set<String> aboutSelf = answers.stream()
+                .flatMap(answer -> answer.getWarningsList().stream()
+                        .filter(warning -> warning.startsWith("node " + answer.getNodeId() + " ")))
+                .collect(Collectors.toCollection(TreeSet::new));
         for (DescribeClusterResponse answer : answers) {
             List<String> ofNode = new ArrayList<>(answer.getSecurity().getWarningsList());
             ofNode.addAll(answer.getWarningsList());
             for (String warning : ofNode) {
                 // A node names itself, which would make equal warnings differ.
                 String problem = warning.replaceFirst("^node " + answer.getNodeId() + " ", "");
+                if (problem.equals(warning) && aboutSelf.contains(warning)) {
+                    continue; // The node that it is about says so itself.
+                }
                 nodesByWarning
                         .computeIfAbsent(problem, any -> new ArrayList<>())
                         .add(String.valueOf(answer.getNodeId()));

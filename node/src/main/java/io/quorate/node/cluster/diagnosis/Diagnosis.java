@@ -93,6 +93,10 @@ final class Diagnosis {
     private void addRegistry() {
         GroupView registry = evidence.cluster().metadata();
         if (!registry.hasLeader()) {
+            String missing = registry.replicas().stream()
+                    .filter(node -> !registry.live().contains(node))
+                    .map(node -> "node " + node)
+                    .collect(Collectors.joining(", "));
             findings.add(
                     Cause.REGISTRY_WITHOUT_LEADER,
                     Severity.WARNING,
@@ -102,7 +106,8 @@ final class Diagnosis {
                             + (registry.replicas().size()
                                             < evidence.cluster().nodes().size()
                                     ? " voters"
-                                    : " nodes") + " can take part"),
+                                    : " nodes") + " can take part"
+                            + (missing.isEmpty() ? "" : "; missing: " + missing)),
                     "");
         }
     }

@@ -15,9 +15,11 @@ import io.quorate.raft.CampaignCause;
 import io.quorate.raft.Membership;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.NodeId;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
+import java.util.stream.Collectors;
 
 /** Records the events of this node's replicas in the flight recorder. Event loop only. */
 public final class EventObserver implements ReplicaObserver {
@@ -138,7 +140,7 @@ public final class EventObserver implements ReplicaObserver {
                     transfer.target().value(),
                     "cancels the handover of its leadership: " + transfer.reason());
         } else if (event instanceof RaftEvent.MembershipChanged change) {
-            record(EventKind.RAFT, groupId, event, 0, "members are now " + change.membership());
+            record(EventKind.RAFT, groupId, event, 0, describe(change.membership()));
         } else if (event instanceof RaftEvent.SnapshotInstalled snapshot) {
             record(EventKind.RAFT, groupId, event, 0, "installed a snapshot that ends with entry " + snapshot.last());
         } else if (event instanceof RaftEvent.FollowerNeedsSnapshot needs) {
@@ -226,6 +228,20 @@ public final class EventObserver implements ReplicaObserver {
             rest /= 10;
         }
         return rest == 1;
+    }
+
+    private static String describe(Membership members) {
+        return (members.isJoint() ? "voters change from " + nodes(members.outgoing()) + " to " : "voters are now ")
+                + nodes(members.voters())
+                + (members.learners().isEmpty() ? "" : "; learners: " + nodes(members.learners()));
+    }
+
+    private static String nodes(List<NodeId> members) {
+        return members.stream()
+                .map(member -> MemberId.node(member).value())
+                .sorted()
+                .map(String::valueOf)
+                .collect(Collectors.joining(", "));
     }
 
     private void record(EventKind kind, long groupId, RaftEvent event, int peer, String detail) {

@@ -17,9 +17,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes the members of the metadata group match the admitted nodes. In a small cluster all of them vote. In a large one
@@ -28,6 +31,8 @@ import java.util.function.Supplier;
  * <p>It runs on the metadata leader. A new leader counts the absence of a node anew. Event loop only.
  */
 final class RegistryMembers {
+    private static final Logger LOG = LoggerFactory.getLogger(RegistryMembers.class);
+
     /** A member is fit if it has shown progress within this time. The leader looks at least once a second. */
     private static final long FIT_WITHIN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -46,6 +51,9 @@ final class RegistryMembers {
     /** Whether the core may hold a request for other members. */
     private boolean hasAsked;
 
+    /** The voters that were wanted last. A change is asked for again and again, but logged once. */
+    private List<NodeId> lastWanted = List.of();
+
     private long probedNanos;
 
     RegistryMembers(MetadataStateMachine registry, Replica replica, Peers peers, Clock clock, long lostAfterMillis) {
@@ -58,6 +66,7 @@ final class RegistryMembers {
     }
 
     void forget() {
+        lastWanted = List.of();
         progress.clear();
     }
 
@@ -84,6 +93,10 @@ final class RegistryMembers {
                 .filter(member -> !voters.contains(member) && (now.isMember(member) || takesPart(member)))
                 .toList();
         Membership wanted = voters.isEmpty() ? now : new Membership(voters, List.of(), learners);
+        if (!wanted.voters().equals(lastWanted) && !wanted.voters().equals(now.voters())) {
+            LOG.info("the registry changes its voters: {}", describe(now.voters(), wanted.voters()));
+        }
+        lastWanted = wanted.voters();
         if (!wanted.equals(now)) {
             hasAsked = true;
             replica.changeMembership(wanted);
@@ -95,6 +108,36 @@ final class RegistryMembers {
             replica.changeMembership(now);
         }
         return core.membershipAt(core.commitIndex()).equals(now) ? emptied : List.of();
+    }
+
+    private String describe(List<NodeId> before, List<NodeId> after) {
+        StringJoiner text = new StringJoiner("; ");
+        before.stream()
+                .filter(member -> !after.contains(member))
+                .forEach(member -> text.add(
+                        "node " + MemberId.node(member).value() + " loses its vote, because " + whyNoVote(member)));
+        String why = after.size() > before.size() ? ", because there are too few voters" : " instead";
+        after.stream()
+                .filter(member -> !before.contains(member))
+                .forEach(member -> text.add("node " + MemberId.node(member).value() + " gets a vote" + why));
+        return text.toString();
+    }
+
+    private String whyNoVote(NodeId member) {
+        NodeRecord record = registry.nodes().get(MemberId.node(member));
+        if (record == null || record.state() != State.ACTIVE) {
+            return "it is being removed";
+        }
+        if (record.admission() != MemberId.tenure(member)) {
+            return "it was readmitted";
+        }
+        Progress seen = progress.get(member);
+        if (seen != null && seen.isLost()) {
+            return "it has been down or without progress for " + TimeUnit.NANOSECONDS.toSeconds(lostAfterNanos) + " s";
+        }
+        return replica.core().membership().voters().size() > mostVoters()
+                ? mostVoters() + " voters are enough"
+                : "its zone has too many voters";
     }
 
     private boolean takesPart(NodeId member) {
