@@ -55,10 +55,13 @@ class LargeSurveyTest {
     }
 
     @Test
-    @DisplayName("takes no addresses from a removed node that is first in the bootstrap list")
+    @DisplayName("takes neither addresses nor a failure from a removed node that is first in the bootstrap list")
     void removedNode() throws IOException {
         try (DescribingNodes nodes = new DescribingNodes(4, 0)) {
-            List.of(2, 3, 4).forEach(node -> nodes.change(node, view -> view.removeNodes(0)));
+            List.of(2, 3, 4)
+                    .forEach(node -> nodes.change(
+                            node,
+                            view -> view.removeNodes(0).getMetadataBuilder().setLeaderId(2)));
             nodes.change(1, view -> {
                 view.clearMetadata().getMetadataBuilder().setRole(ReplicaRole.REPLICA_ROLE_FAILED);
                 view.getNodesBuilderList().stream().skip(1).forEach(node -> node.clearClientAddress());
@@ -68,6 +71,8 @@ class LargeSurveyTest {
 
             assertEquals(
                     3, ran.out().lines().filter(line -> line.contains("\tup\t")).count(), ran::toString);
+            Ran status = run(nodes.address(1) + "," + nodes.address(2), "cluster status");
+            assertEquals(0, status.exitCode(), status::toString);
         }
     }
 

@@ -516,7 +516,10 @@ public record ClusterSnapshot(
                 }
                 long mark = local.getHighWatermark();
                 if (local.getRole() == ReplicaRole.REPLICA_ROLE_FAILED) {
-                    failures.put(each.nodeId(), local.getFailure());
+                    // A removed node that still runs reports a failure, but is no part of the cluster.
+                    if (states.containsKey(each.nodeId())) {
+                        failures.put(each.nodeId(), local.getFailure());
+                    }
                 } else if (local.getRole() == ReplicaRole.REPLICA_ROLE_QUARANTINED) {
                     quarantined.put(each.nodeId(), local.getFailure());
                 } else if (each.nodeId() == claim.leaderId()) {
