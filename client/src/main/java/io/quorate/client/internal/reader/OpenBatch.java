@@ -9,6 +9,7 @@ import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
 import io.quorate.wire.RecordHeader;
+import io.quorate.wire.SharedBytes;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -33,9 +34,10 @@ final class OpenBatch {
 
     /** Verifies and unpacks the batch. */
     OpenBatch(ReadBatch source) throws InvalidBatchException {
-        byte[] bytes = source.getBatch().toByteArray();
+        SharedBytes bytes = SharedBytes.of(source.getBatch());
         this.source = source;
-        this.batch = RecordBatch.of(bytes, 0, bytes.length);
+        this.batch =
+                RecordBatch.of(bytes.array(), bytes.offset(), source.getBatch().size());
         this.cursor = batch.cursor();
         this.nextOffset = source.getBaseOffset();
     }
@@ -53,8 +55,8 @@ final class OpenBatch {
     /** Whether the batch is as its producer sent it. */
     static boolean isIntact(ReadBatch batch) {
         try {
-            BatchHeader.verify(
-                    batch.getBatch().toByteArray(), 0, batch.getBatch().size());
+            SharedBytes bytes = SharedBytes.of(batch.getBatch());
+            BatchHeader.verify(bytes.array(), bytes.offset(), batch.getBatch().size());
             return true;
         } catch (InvalidBatchException damaged) {
             return false;
