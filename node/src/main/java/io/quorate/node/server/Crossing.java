@@ -3,6 +3,7 @@ package io.quorate.node.server;
 
 import io.grpc.netty.shaded.io.netty.channel.SingleThreadEventLoop;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -26,6 +27,11 @@ final class Crossing {
      */
     record Limits(long bytes, long stallNanos) {
         static final Limits NONE = new Limits(Long.MAX_VALUE, Long.MAX_VALUE);
+    }
+
+    private record Pause() implements Runnable {
+        @Override
+        public void run() {}
     }
 
     private final SingleThreadEventLoop from;
@@ -66,6 +72,11 @@ final class Crossing {
         unsent.add(task);
     }
 
+    /** The tasks that the earlier ones give to their own loop will run before the later ones. */
+    void addPause() {
+        add(new Pause());
+    }
+
     /** Waits first if the queue is full. */
     void add(long bytes, Runnable task) {
         if (unsentBytes + sentBytes >= limits.bytes()) {
@@ -99,7 +110,7 @@ final class Crossing {
         unsent.clear();
         unsentBytes = 0;
         if (wake) {
-            wake();
+            execute(receive);
         }
         return stalled;
     }
@@ -126,7 +137,16 @@ final class Crossing {
             bytes = sentBytes;
             sent = new ArrayList<>();
         }
-        for (Runnable task : tasks) {
+        run(tasks.iterator(), bytes);
+    }
+
+    private void run(Iterator<Runnable> tasks, long bytes) {
+        while (tasks.hasNext()) {
+            Runnable task = tasks.next();
+            if (task instanceof Pause && tasks.hasNext()) {
+                execute(() -> run(tasks, bytes));
+                return;
+            }
             try {
                 task.run();
             } catch (Throwable bug) {
@@ -148,12 +168,12 @@ final class Crossing {
                 return;
             }
         }
-        wake();
+        execute(receive);
     }
 
-    private void wake() {
+    private void execute(Runnable task) {
         try {
-            to.execute(receive);
+            to.execute(task);
         } catch (RejectedExecutionException ended) {
             // The server stops.
         }

@@ -121,6 +121,11 @@ final class IoLoops implements NetworkThread {
         }
 
         @Override
+        public void flush() {
+            out.addPause();
+        }
+
+        @Override
         public void toDeciding(Runnable task) {
             in.add(task);
         }

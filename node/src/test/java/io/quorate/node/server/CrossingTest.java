@@ -52,6 +52,29 @@ class CrossingTest {
     }
 
     @Test
+    @DisplayName("lets the receiver's own tasks go first at a pause, and keeps later turns behind the rest")
+    void pause() {
+        Crossing crossing = crossing(Crossing.Limits.NONE);
+        CompletableFuture<Void> begun = new CompletableFuture<>();
+
+        inTurn(() -> {
+            crossing.add(() -> {
+                begun.complete(null);
+                released.join();
+                receiver.execute(() -> received.add(1));
+            });
+            crossing.addPause();
+            crossing.add(() -> received.add(2));
+        });
+        begun.join();
+        inTurn(() -> crossing.add(() -> received.add(3)));
+        released.complete(null);
+
+        Await.until("all tasks", () -> received.size() == 3);
+        assertEquals(List.of(1, 2, 3), received);
+    }
+
+    @Test
     @DisplayName("makes the sender wait while it is full, and loses nothing")
     void full() {
         Crossing crossing = crossing(new Crossing.Limits(1_000, Long.MAX_VALUE));

@@ -16,6 +16,9 @@ public interface IoLoop {
     /** Runs the task on this loop. Deciding loop only. It never waits, so a budget of the caller must count the task. */
     void toSocket(Runnable task);
 
+    /** Lets gRPC write the responses of all earlier tasks before the next task runs. Deciding loop only. */
+    void flush();
+
     /** Runs the task on the deciding loop. I/O loop only. The queue does not count it, so the caller must limit its tasks. */
     void toDeciding(Runnable task);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.guard;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
@@ -26,6 +27,9 @@ final class HandedCall<Q, P> extends ServerCall<Q, P> {
 
     /** The heap of a call that waits for its start: its headers, and the objects of gRPC and Netty. */
     private static final int CALL_BYTES = GrpcServers.MAX_METADATA_BYTES + (4 << 10);
+
+    /** Such a response is written before the next is encoded, while it is still in the processor's cache. */
+    private static final int LARGE_RESPONSE_BYTES = 32 << 10;
 
     private final IoLoop io;
     private final Socket socket;
@@ -93,6 +97,9 @@ final class HandedCall<Q, P> extends ServerCall<Q, P> {
             socket.writtenMessages++;
             socket.call.sendMessage(message);
         });
+        if (message instanceof MessageLite response && response.getSerializedSize() >= LARGE_RESPONSE_BYTES) {
+            io.flush();
+        }
     }
 
     @Override
