@@ -98,7 +98,12 @@ public final class PartitionComparison {
                     workload,
                     contender.getValue().connect(topic, workload.partitions()));
             all.add(series);
-            series.warmUp();
+            // The first records wait for the leaders of the new topic, which must not use up the warm-up.
+            series.warmUp(turn.dividedBy(4));
+        }
+        // In turns, or the first log would warm up with a cold client, and be slower in all rounds.
+        for (int place = 0; place < WARM_UP_TURNS * all.size(); place++) {
+            all.get((place / all.size() + place) % all.size()).warmUp(turn);
         }
         for (int round = 0; round < rounds; round++) {
             // The order rotates, because the last log of a round meets the warmest client.
@@ -197,13 +202,9 @@ public final class PartitionComparison {
             this.load = new Load(client);
         }
 
-        private void warmUp() throws InterruptedException, ExecutionException {
+        private void warmUp(Duration length) throws InterruptedException, ExecutionException {
             if (workload.pace() != Workload.Pace.FAILOVER) {
-                withReaders(readers -> {
-                    // The first records wait for the leaders of the new topic, which must not use up the warm-up.
-                    run(readers, turn.dividedBy(4));
-                    run(readers, turn.multipliedBy(WARM_UP_TURNS));
-                });
+                withReaders(readers -> run(readers, length));
             }
         }
 
