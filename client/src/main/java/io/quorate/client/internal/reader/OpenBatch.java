@@ -9,7 +9,7 @@ import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
 import io.quorate.wire.RecordHeader;
-import io.quorate.wire.SharedBytes;
+import io.quorate.wire.bytes.SharedBytes;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;

@@ -4,7 +4,7 @@ package io.quorate.node.protocol.rpc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.raft.log.Payload;
-import io.quorate.wire.SharedBytes;
+import io.quorate.wire.bytes.SharedBytes;
 
 /** Converts between protobuf's byte strings and payloads without copying. That is safe because both are immutable. */
 public final class PayloadBytes {

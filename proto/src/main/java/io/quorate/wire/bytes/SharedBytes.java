@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.wire;
+package io.quorate.wire.bytes;
 
 import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
