@@ -5,7 +5,9 @@ import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import io.grpc.netty.shaded.io.netty.channel.SingleThreadEventLoop;
+import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+import io.quorate.node.protocol.rpc.CallLoad;
 import io.quorate.node.protocol.rpc.IoLoop;
 import io.quorate.node.protocol.rpc.NetworkThread;
 import io.quorate.node.protocol.rpc.SocketMemory;
@@ -14,6 +16,7 @@ import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -28,6 +31,13 @@ final class IoLoops implements NetworkThread {
      */
     static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** HTTP/2 hands the socket no more than this at a time. A usual response then leaves before the next is encoded. */
+    static final WriteBufferWaterMark LARGE_WRITES = new WriteBufferWaterMark(256 << 10, 512 << 10);
+
+    /** Only so many connections get that, because the end of a call does not free the bytes that a stalled socket has. */
+    static final int MAX_LARGE_WRITERS = 32;
+
+    private final Semaphore largeWriters = new Semaphore(MAX_LARGE_WRITERS);
     private final NettyEventLoop deciding;
     private final NettyEventLoop.Loops group;
     private final SocketMemory memory;
@@ -94,8 +104,18 @@ final class IoLoops implements NetworkThread {
     }
 
     @Override
-    public void onCall(SocketAddress local, SocketAddress remote, boolean streams) {
-        group.onCall(local, remote, streams);
+    public void onCall(SocketAddress local, SocketAddress remote, CallLoad load) {
+        group.onCall(local, remote, load);
+        if (load == CallLoad.READS) {
+            accepted(local, remote).ifPresent(this::allowLargeWrites);
+        }
+    }
+
+    private void allowLargeWrites(Channel connection) {
+        if (connection.config().getWriteBufferHighWaterMark() < LARGE_WRITES.high() && largeWriters.tryAcquire()) {
+            connection.config().setWriteBufferWaterMark(LARGE_WRITES);
+            connection.closeFuture().addListener(closed -> largeWriters.release());
+        }
     }
 
     /** All loops share one pool, so that the node's off-heap memory does not grow with their number. */

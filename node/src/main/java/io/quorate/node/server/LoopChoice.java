@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server;
 
+import io.quorate.node.protocol.rpc.CallLoad;
 import io.quorate.raft.log.NodeId;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -9,15 +10,15 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * Spreads the connections that carry records over the loops, by their numbers. Those are the lanes that take entries to
+ * Spreads the connections that carry records over the loops, by their weights. Those are the lanes that take entries to
  * the peers, and the connections of a port. Each port counts for itself, so that the quiet connections of one do not push
  * the busy ones of another together. Thread-safe.
  *
- * <p>A connection counts as quiet while it has made only unary calls. A reader opens one such connection and one for its
+ * <p>A connection is quiet while none of its calls has carried records. A reader opens one such connection and one for its
  * records, so the mere numbers would put the records of all readers on every second loop.
  */
 final class LoopChoice {
-    /** A quiet connection may start a stream later. So no loop gets this many connections more than another. */
+    /** A quiet connection may carry records later. So no loop gets this many connections more than another. */
     static final int MAX_LEAD = 4;
 
     private final int[] lanes;
@@ -25,7 +26,7 @@ final class LoopChoice {
     private final Map<Object, Counts> ports = new HashMap<>();
 
     /** The connections of one port, for each loop. */
-    private record Counts(int[] open, int[] busy) {}
+    private record Counts(int[] open, int[] weight) {}
 
     LoopChoice(int loops) {
         this.lanes = new int[loops];
@@ -56,7 +57,8 @@ final class LoopChoice {
         return IntStream.range(0, lanes.length)
                 .filter(loop -> port.open()[loop] < fewest + MAX_LEAD)
                 .boxed()
-                .min(Comparator.<Integer>comparingInt(loop -> port.busy()[loop] + lanes[loop])
+                .min(Comparator.<Integer>comparingInt(
+                                loop -> port.weight()[loop] + CallLoad.APPENDS.weight() * lanes[loop])
                         .thenComparingInt(loop -> port.open()[loop] + lanes[loop])
                         .thenComparingInt(loop -> lanes[loop]))
                 .orElseThrow();
@@ -67,37 +69,37 @@ final class LoopChoice {
         final int loop;
 
         private final Counts port;
-        private boolean busy;
-        private boolean settled;
+        private int weight;
+        private int heaviestCall;
+        private boolean closed;
 
+        /** It counts as a reader until its first call, so that a burst of connections is spread too. */
         private Connection(Counts port, int loop) {
             this.port = port;
             this.loop = loop;
             port.open()[loop]++;
-            setBusy(true);
+            weigh(CallLoad.READS.weight());
         }
 
-        void onCall(boolean streams) {
-            if (!settled) {
-                settled = streams;
-                setBusy(streams);
+        void onCall(CallLoad load) {
+            heaviestCall = Math.max(heaviestCall, load.weight());
+            if (!closed && heaviestCall != weight) {
+                weigh(heaviestCall);
             }
         }
 
         void close() {
-            settled = true;
-            setBusy(false);
+            closed = true;
             synchronized (LoopChoice.this) {
+                weigh(0);
                 port.open()[loop]--;
             }
         }
 
-        private void setBusy(boolean now) {
-            if (busy != now) {
-                busy = now;
-                synchronized (LoopChoice.this) {
-                    port.busy()[loop] += now ? 1 : -1;
-                }
+        private void weigh(int now) {
+            synchronized (LoopChoice.this) {
+                port.weight()[loop] += now - weight;
+                weight = now;
             }
         }
     }

@@ -15,6 +15,7 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import io.grpc.netty.shaded.io.netty.util.concurrent.Future;
+import io.quorate.node.protocol.rpc.CallLoad;
 import io.quorate.node.protocol.rpc.NetworkThread;
 import io.quorate.node.protocol.rpc.SocketMemory;
 import io.quorate.node.seam.Clock;
@@ -159,10 +160,10 @@ public final class NettyEventLoop implements EventLoop, NetworkThread {
             return Optional.ofNullable(accepted.get(new Ends(local, remote))).map(Accepted::channel);
         }
 
-        void onCall(SocketAddress local, SocketAddress remote, boolean streams) {
+        void onCall(SocketAddress local, SocketAddress remote, CallLoad load) {
             Accepted connection = accepted.get(new Ends(local, remote));
             if (connection != null) {
-                connection.placed().onCall(streams);
+                connection.placed().onCall(load);
             }
         }
 

@@ -3,9 +3,11 @@ package io.quorate.node.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Grpc;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -13,7 +15,9 @@ import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -28,6 +32,7 @@ import io.quorate.v1.AppendSessionResponse;
 import io.quorate.v1.GetTailRequest;
 import io.quorate.v1.GetTailResponse;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.ReadRequest;
 import io.quorate.wire.RecordBatchBuilder;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -63,6 +68,7 @@ class IoLoopsTest {
     private Server server;
     private ManagedChannel channel;
     private volatile Thread loopOfLastCall;
+    private volatile Channel lastConnection;
 
     private void start(Duration stall) throws IOException {
         io = new IoLoops("port-io-", 4, stall.toNanos(), loop, fatal::add);
@@ -84,6 +90,10 @@ class IoLoopsTest {
                     public <Q, P> ServerCall.Listener<Q> interceptCall(
                             ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
                         loopOfLastCall = Thread.currentThread();
+                        lastConnection = io.accepted(
+                                        call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
+                                        call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
+                                .orElseThrow();
                         return next.startCall(call, headers);
                     }
                 })
@@ -138,6 +148,29 @@ class IoLoopsTest {
 
         earlier.forEach(ManagedChannel::shutdownNow);
         assertEquals(Set.copyOf(threads), streaming);
+    }
+
+    @Test
+    @DisplayName("allows large writes to a limited number of readers, and to another when one has gone")
+    void largeWrites() throws IOException {
+        start(NO_STALL);
+        List<ManagedChannel> readers = new ArrayList<>();
+        for (int reader = 0; reader < IoLoops.MAX_LARGE_WRITERS; reader++) {
+            assertTrue(readGetsLargeWrites());
+            readers.add(channel);
+            channel = ServerCluster.connect(server.getPort());
+        }
+        assertFalse(readGetsLargeWrites());
+
+        readers.forEach(ManagedChannel::shutdownNow);
+
+        Await.until("large writes", this::readGetsLargeWrites);
+    }
+
+    private boolean readGetsLargeWrites() {
+        var responses = LogServiceGrpc.newBlockingStub(channel).read(ReadRequest.getDefaultInstance());
+        assertThrows(StatusRuntimeException.class, responses::next);
+        return lastConnection.config().getWriteBufferHighWaterMark() == IoLoops.LARGE_WRITES.high();
     }
 
     @Test

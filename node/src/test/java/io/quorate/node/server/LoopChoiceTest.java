@@ -4,6 +4,7 @@ package io.quorate.node.server;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.node.protocol.rpc.CallLoad;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
 import java.util.stream.Stream;
@@ -25,10 +26,10 @@ class LoopChoiceTest {
                 .toList();
     }
 
-    private int openAndCall(boolean streams) {
+    private int openAndCall(CallLoad load) {
         LoopChoice.Connection connection = choice.opened("clients");
-        connection.onCall(streams);
-        connection.onCall(false);
+        connection.onCall(load);
+        connection.onCall(CallLoad.NO_RECORDS);
         return connection.loop;
     }
 
@@ -44,7 +45,7 @@ class LoopChoiceTest {
     void clients() {
         open("peers", 3);
 
-        assertEquals(List.of(2, 3, 2, 3, 0, 1), open("clients", 6));
+        assertEquals(List.of(2, 3, 2, 3), open("clients", 4));
     }
 
     @Test
@@ -62,12 +63,20 @@ class LoopChoiceTest {
     @DisplayName("the streams of readers are spread evenly, although each reader opens a quiet connection first")
     void readers() {
         int[] streams = new int[4];
-        for (int reader = 0; reader < 22; reader++) {
-            openAndCall(false);
-            streams[openAndCall(true)]++;
+        for (int reader = 0; reader < 20; reader++) {
+            openAndCall(CallLoad.NO_RECORDS);
+            streams[openAndCall(CallLoad.READS)]++;
         }
 
-        assertArrayEquals(new int[] {5, 5, 6, 6}, streams);
+        assertArrayEquals(new int[] {4, 4, 6, 6}, streams);
+    }
+
+    @Test
+    @DisplayName("a writer counts as two readers")
+    void writer() {
+        assertEquals(2, openAndCall(CallLoad.APPENDS));
+
+        assertEquals(List.of(3, 3), open("clients", 2));
     }
 
     @Test
@@ -75,7 +84,7 @@ class LoopChoiceTest {
     void quiet() {
         int[] connections = new int[4];
         for (int client = 0; client < 100; client++) {
-            connections[openAndCall(false)]++;
+            connections[openAndCall(CallLoad.NO_RECORDS)]++;
         }
 
         assertArrayEquals(new int[] {23, 23, 27, 27}, connections);

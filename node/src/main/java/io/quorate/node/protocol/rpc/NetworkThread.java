@@ -36,7 +36,7 @@ public interface NetworkThread {
     Optional<Channel> accepted(SocketAddress local, SocketAddress remote);
 
     /** Hears of each call on an accepted connection, to spread later connections by their work. Its I/O loop only. */
-    default void onCall(SocketAddress local, SocketAddress remote, boolean streams) {}
+    default void onCall(SocketAddress local, SocketAddress remote, CallLoad load) {}
 
     /** The buffers of all sockets. */
     SocketMemory memory();

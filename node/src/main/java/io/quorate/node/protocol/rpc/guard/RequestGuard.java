@@ -22,6 +22,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.protocol.rpc.CallLoad;
 import io.quorate.node.protocol.rpc.ClientStream;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.IoLoop;
@@ -132,12 +133,11 @@ public final class RequestGuard {
                 stream.ifPresent(open -> open.watch(upload));
                 return next.startCall(call, headers);
             }
-            MethodDescriptor.MethodType type = call.getMethodDescriptor().getType();
             network.onCall(
                     call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
                     call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
-                    type != MethodDescriptor.MethodType.UNARY);
-            boolean single = type.clientSendsOneMessage();
+                    CallLoad.of(call.getMethodDescriptor()));
+            boolean single = call.getMethodDescriptor().getType().clientSendsOneMessage();
             // A backlog counts in the queue, so that it stays in the kernel while the deciding loop is busy. Otherwise
             // that loop's pause would push well-behaved clients over the limit of unfinished requests.
             ReadAhead requests = new ReadAhead(
