@@ -2,6 +2,7 @@
 package io.quorate.live;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.Admin;
 import io.quorate.client.ClientConfig;
@@ -27,12 +28,15 @@ final class SecuredCluster implements AutoCloseable {
 
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final String COMPOSE_FILE = "deploy/docker-compose.secure.yml";
-    private static final Pattern USUAL_PORT = Pattern.compile("(?<=:)7([456])0([012])\\b");
+    private static final List<String> USUAL_PORTS =
+            List.of("7400 7401 7402 7500 7501 7502 7600 7601 7602 19092 19093 19094".split(" "));
+    private static final Pattern USUAL_PORT = Pattern.compile("(?<=:)(" + String.join("|", USUAL_PORTS) + ")\\b");
+    private static final Pattern PUBLISHED_PORT = Pattern.compile(":(\\d+):\\d+\"");
     private static final Pattern SETTING = Pattern.compile("(QUORATE_\\w+): \"?([^\"\\n]+)");
 
     private final Path directory;
     private final boolean inContainers;
-    private final List<Integer> ports = LiveCluster.freePorts(9);
+    private final List<Integer> ports = LiveCluster.freePorts(USUAL_PORTS.size());
     private final String project = "quorate-test-" + ports.get(0);
     private final List<QuorateProcess> nodes = new ArrayList<>();
     private final List<QuorateClient> clients = new ArrayList<>();
@@ -54,8 +58,16 @@ final class SecuredCluster implements AutoCloseable {
                     copy,
                     here(Files.readString(copy))
                             .replace("context: ..", "context: " + ROOT)
-                            .replace("quorate:local", project));
+                            .replace("quorate:local", project)
+                            // Or the containers of an interrupted run would come back whenever Docker starts.
+                            .replace("restart: unless-stopped", "restart: \"no\""));
         }
+        PUBLISHED_PORT
+                .matcher(Files.readString(directory.resolve(COMPOSE_FILE)))
+                .results()
+                .forEach(port -> assertTrue(
+                        ports.contains(Integer.valueOf(port.group(1))),
+                        () -> "another cluster may have the port " + port.group(1) + "; add it to USUAL_PORTS"));
     }
 
     /** Runs the two commands of the manual, and returns a client of the administrator. */
@@ -119,8 +131,7 @@ final class SecuredCluster implements AutoCloseable {
 
     /** Replaces the usual ports in the text by those of this cluster. */
     String here(String text) {
-        return USUAL_PORT.matcher(text).replaceAll(port -> ports.get(
-                        3 * (Integer.parseInt(port.group(1)) - 4) + Integer.parseInt(port.group(2)))
+        return USUAL_PORT.matcher(text).replaceAll(port -> ports.get(USUAL_PORTS.indexOf(port.group()))
                 .toString());
     }
 
