@@ -37,9 +37,15 @@ async function produce() {
 }
 
 async function consume() {
-  // It notices a rebalance, and stops, only between two fetches.
-  // When its coordinator dies, it may restart as a new member. The group then waits for the end of the old session.
-  const consumer = kafka.consumer({ groupId: options.group, heartbeatInterval: 300, maxWaitTimeInMs: 500, sessionTimeout: 6000 });
+  const consumer = kafka.consumer({
+    groupId: options.group,
+    // It notices a rebalance, and stops, only between two fetches.
+    heartbeatInterval: 300,
+    maxWaitTimeInMs: 500,
+    // It spends all its retries on a dead coordinator, and restarts as a new member. The group then waits for the old session.
+    retry: { maxRetryTime: 1000 },
+    sessionTimeout: 6000,
+  });
   await consumer.connect();
   await consumer.subscribe({ topic: options.topic, fromBeginning: true });
   await consumer.run({ eachMessage: async ({ partition, message }) => say(partition, message.offset, message.key, message.value) });
