@@ -101,7 +101,7 @@ record RegistryTopology(MetadataService metadata, Peers peers, ClusterDescriptio
 
     @Override
     public Result<Integer> checkCreation(String topic, int partitions, int replicationFactor, TopicSettings settings) {
-        return metadata.checkCreation(topic, partitions, replicationFactor, settings);
+        return metadata.topicChanges().checkCreation(topic, partitions, replicationFactor, settings);
     }
 
     @Override
@@ -118,7 +118,7 @@ record RegistryTopology(MetadataService metadata, Peers peers, ClusterDescriptio
         Optional<TopicState> found = metadata.registry().topic(topic);
         return found.isEmpty()
                 ? Optional.of(PartitionRefusals.unknownTopic(topic))
-                : metadata.whyNotAltered(found.get(), settings, partitions, 0);
+                : metadata.topicChanges().whyNotAltered(found.get(), settings, partitions, 0);
     }
 
     @Override

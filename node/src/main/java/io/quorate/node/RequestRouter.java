@@ -219,10 +219,8 @@ final class RequestRouter implements NodeApi {
             int replicationFactor,
             TopicSettings settings,
             Consumer<Result<ClusterView.TopicView>> answer) {
-        change(
-                answer,
-                () -> metadata.createTopic(
-                        topic, partitions, replicationFactor, settings, outcomeTo(answer, this::changedTopic)));
+        change(answer, () -> metadata.topicChanges()
+                .createTopic(topic, partitions, replicationFactor, settings, outcomeTo(answer, this::changedTopic)));
     }
 
     @Override
@@ -233,9 +231,8 @@ final class RequestRouter implements NodeApi {
             int partitions,
             int replicationFactor,
             Consumer<Result<ClusterView.TopicView>> answer) {
-        change(
-                answer,
-                () -> metadata.alterTopic(
+        change(answer, () -> metadata.topicChanges()
+                .alterTopic(
                         topic,
                         groupId,
                         settings,
@@ -246,7 +243,7 @@ final class RequestRouter implements NodeApi {
 
     @Override
     public void deleteTopic(String topic, long groupId, Consumer<Result<Boolean>> answer) {
-        change(answer, () -> metadata.deleteTopic(topic, groupId, outcomeTo(answer, outcome -> true)));
+        change(answer, () -> metadata.topicChanges().deleteTopic(topic, groupId, outcomeTo(answer, outcome -> true)));
     }
 
     @Override

@@ -91,14 +91,15 @@ final class LocalLeaders {
     }
 
     private void createTopic(Consumer<Result<Boolean>> answer) {
-        metadata.createInternalTopic(
-                InternalTopic.GROUPS,
-                settings.partitions(),
-                TopicSettings.DEFAULT,
-                outcome -> answer.accept(
-                        outcome instanceof Outcome.Refused refused
-                                ? notCreated(refused.refusal())
-                                : new Result.Ok<>(true)));
+        metadata.topicChanges()
+                .createInternalTopic(
+                        InternalTopic.GROUPS,
+                        settings.partitions(),
+                        TopicSettings.DEFAULT,
+                        outcome -> answer.accept(
+                                outcome instanceof Outcome.Refused refused
+                                        ? notCreated(refused.refusal())
+                                        : new Result.Ok<>(true)));
     }
 
     private static Result<Boolean> notCreated(Refusal why) {

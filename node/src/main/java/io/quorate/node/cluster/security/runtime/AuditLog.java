@@ -172,7 +172,7 @@ final class AuditLog {
             return;
         }
         creating = true;
-        metadata.createInternalTopic(InternalTopic.AUDIT, outboxes.size(), RETENTION, outcome -> {
+        metadata.topicChanges().createInternalTopic(InternalTopic.AUDIT, outboxes.size(), RETENTION, outcome -> {
             creating = false;
             if (outcome instanceof Outcome.Refused refused
                     && !refused.refusal().reason().equals(creationRefusedAs)) {
