@@ -40,12 +40,12 @@ final class PreCandidate extends Campaign {
     }
 
     /**
-     * Crowded drivers begin the same campaigns at the same time. Two rivals with equal logs would each win the other's
-     * pre-vote, and then split the votes. So the one with the higher id withdraws.
+     * Busy survivors of a leader often begin their campaigns within one round trip. Two rivals with equal logs would each
+     * win the other's pre-vote, and then split the votes. So the one with the higher id withdraws.
      */
     @Override
     void onRivalSupported(NodeId rival, PreVoteRequest request) {
-        withdrawn |= core.isCrowded() && request.term() == campaignTerm && rival.compareTo(core.self()) < 0;
+        withdrawn |= request.term() == campaignTerm && rival.compareTo(core.self()) < 0;
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.quorate.raft;
 
 import static io.quorate.raft.CoreFixture.CONFIG;
 import static io.quorate.raft.CoreFixture.HEARTBEAT;
+import static io.quorate.raft.CoreFixture.N1;
 import static io.quorate.raft.CoreFixture.N2;
 import static io.quorate.raft.CoreFixture.N3;
 import static io.quorate.raft.CoreFixture.append;
@@ -12,9 +13,11 @@ import static io.quorate.raft.CoreFixture.follower;
 import static io.quorate.raft.CoreFixture.heartbeat;
 import static io.quorate.raft.CoreFixture.id;
 import static io.quorate.raft.CoreFixture.persistAll;
+import static io.quorate.raft.CoreFixture.recovered;
 import static io.quorate.raft.CoreFixture.tick;
 import static io.quorate.raft.CoreFixture.tickUntilCampaign;
 import static io.quorate.raft.CoreFixture.to;
+import static io.quorate.raft.CoreFixture.voters;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -158,5 +161,21 @@ class CampaignTest {
         tick(core, 3 * HEARTBEAT);
         List<Envelope> asked = core.drain().sendNow();
         assertTrue(asked.contains(to(N2, new PreVoteRequest(2, id(1, 1)))), asked::toString);
+    }
+
+    @Test
+    @DisplayName("a pre-candidate leaves the term to a rival with a lower id, so that the votes are not split")
+    void rivals() {
+        assertEquals(RaftCore.Role.PRE_CANDIDATE, roleAfterCrossedPreVotes(N2, N1));
+        assertEquals(RaftCore.Role.CANDIDATE, roleAfterCrossedPreVotes(N1, N2));
+    }
+
+    private static RaftCore.Role roleAfterCrossedPreVotes(NodeId self, NodeId rival) {
+        RaftCore core =
+                new RaftCore(CONFIG, self, voters(3), recovered(new HardState(1, Optional.empty()), 1), new Prng(1));
+        tickUntilCampaign(core);
+        core.step(rival, new PreVoteRequest(2, id(1, 1)));
+        core.step(rival, new PreVoteResponse(2, true));
+        return core.role();
     }
 }
