@@ -196,6 +196,11 @@ public final class RequestGuard {
         private boolean answered;
         private boolean closed;
 
+        /** A request for more wakes the I/O loop, so a peer's stream passes them on in bunches of this size. */
+        private int requestsPerBunch = 1;
+
+        private int heldRequests;
+
         private TypedCall(ServerCall<Q, P> call, MethodDescriptor<Q, P> method) {
             super(call);
             this.method = method;
@@ -209,6 +214,16 @@ public final class RequestGuard {
         @Override
         public MethodDescriptor<Q, P> getMethodDescriptor() {
             return method;
+        }
+
+        @Override
+        public void request(int messages) {
+            heldRequests += messages;
+            if (heldRequests >= requestsPerBunch) {
+                int bunch = heldRequests;
+                heldRequests = 0;
+                super.request(bunch);
+            }
         }
 
         @Override
@@ -263,6 +278,7 @@ public final class RequestGuard {
                 upload.close();
                 upload.acceptedPeer = true;
                 call.request(PEER_FRAMES_AHEAD);
+                call.requestsPerBunch = PEER_FRAMES_AHEAD / 2;
             }
         }
 
