@@ -22,6 +22,7 @@ final class LoopChoice {
     static final int MAX_LEAD = 4;
 
     private final int[] lanes;
+    private final int[] acknowledgers;
     private final Map<NodeId, Integer> loopOfPeer = new HashMap<>();
     private final Map<Object, Counts> ports = new HashMap<>();
 
@@ -30,12 +31,16 @@ final class LoopChoice {
 
     LoopChoice(int loops) {
         this.lanes = new int[loops];
+        this.acknowledgers = new int[loops];
     }
 
     /** The loop for the entries to a peer. It is the same for each new connection. */
     synchronized int forEntriesTo(NodeId peer) {
         return loopOfPeer.computeIfAbsent(peer, any -> {
-            int loop = best(newCounts());
+            int loop = IntStream.range(0, lanes.length)
+                    .boxed()
+                    .min(Comparator.comparingInt(each -> lanes[each]))
+                    .orElseThrow();
             lanes[loop]++;
             return loop;
         });
@@ -43,15 +48,14 @@ final class LoopChoice {
 
     /** Chooses the loop for a connection that a port has accepted. */
     synchronized Connection opened(Object port) {
-        Counts counts = ports.computeIfAbsent(port, any -> newCounts());
+        Counts counts = ports.computeIfAbsent(port, any -> new Counts(new int[lanes.length], new int[lanes.length]));
         return new Connection(counts, best(counts));
     }
 
-    private Counts newCounts() {
-        return new Counts(new int[lanes.length], new int[lanes.length]);
-    }
-
-    /** Of equally used loops, one with fewer lanes wins, because a lane carries the records of all clients. */
+    /**
+     * Of equally used loops, one that gets fewer acknowledgements from peers wins. Then one with fewer lanes does, because a
+     * lane carries the records of all clients.
+     */
     private int best(Counts port) {
         int fewest = Arrays.stream(port.open()).min().orElseThrow();
         return IntStream.range(0, lanes.length)
@@ -59,6 +63,7 @@ final class LoopChoice {
                 .boxed()
                 .min(Comparator.<Integer>comparingInt(
                                 loop -> port.weight()[loop] + CallLoad.APPENDS.weight() * lanes[loop])
+                        .thenComparingInt(loop -> acknowledgers[loop])
                         .thenComparingInt(loop -> port.open()[loop] + lanes[loop])
                         .thenComparingInt(loop -> lanes[loop]))
                 .orElseThrow();
@@ -71,6 +76,7 @@ final class LoopChoice {
         private final Counts port;
         private int weight;
         private int heaviestCall;
+        private boolean acknowledges;
         private boolean closed;
 
         /** It counts as a reader until its first call, so that a burst of connections is spread too. */
@@ -86,6 +92,12 @@ final class LoopChoice {
             if (!closed && heaviestCall != weight) {
                 weigh(heaviestCall);
             }
+            if (!closed && !acknowledges && load == CallLoad.ACKNOWLEDGEMENTS) {
+                acknowledges = true;
+                synchronized (LoopChoice.this) {
+                    acknowledgers[loop]++;
+                }
+            }
         }
 
         void close() {
@@ -93,6 +105,7 @@ final class LoopChoice {
             synchronized (LoopChoice.this) {
                 weigh(0);
                 port.open()[loop]--;
+                acknowledgers[loop] -= acknowledges ? 1 : 0;
             }
         }
 

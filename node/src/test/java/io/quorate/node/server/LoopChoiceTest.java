@@ -80,6 +80,19 @@ class LoopChoiceTest {
     }
 
     @Test
+    @DisplayName("a writer avoids the loop that gets a peer's acknowledgements, until that connection closes")
+    void acknowledgements() {
+        LoopChoice.Connection control = choice.opened("peers");
+        control.onCall(CallLoad.ACKNOWLEDGEMENTS);
+        assertEquals(2, control.loop);
+        assertEquals(3, openAndCall(CallLoad.APPENDS));
+
+        control.close();
+
+        assertEquals(List.of(2), open("other clients", 1));
+    }
+
+    @Test
     @DisplayName("quiet connections do not all go to the loop with the fewest streams")
     void quiet() {
         int[] connections = new int[4];

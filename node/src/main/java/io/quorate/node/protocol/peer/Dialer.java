@@ -54,9 +54,9 @@ final class Dialer {
      */
     record Line(ManagedChannel channel, Executor socket) {}
 
-    Line forPeer(NodeId peer, PeerLane lane, String address) {
-        Optional<IoLoop> io =
-                lane == PeerLane.REPLICATE ? network.ioLoopForEntriesTo(peer) : network.ioLoop(peer.value());
+    /** Both lanes use one loop. So a follower sends its acknowledgements on another loop than the one that gets the entries. */
+    Line forPeer(NodeId peer, String address) {
+        Optional<IoLoop> io = network.ioLoopForEntriesTo(peer);
         return new Line(
                 open(channelTo(peer, address, io).withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BYTES)),
                 io.<Executor>map(own -> own::toSocket).orElse(Runnable::run));

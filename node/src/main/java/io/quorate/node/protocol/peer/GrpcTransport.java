@@ -34,8 +34,8 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -143,8 +143,7 @@ public final class GrpcTransport implements Transport {
 
     private PeerLink addLink(NodeId peer, String address) {
         addresses.put(peer, address);
-        Function<PeerLane, Dialer.Line> dial =
-                lane -> dialer.forPeer(peer, lane, addresses.getOrDefault(peer, address));
+        Supplier<Dialer.Line> dial = () -> dialer.forPeer(peer, addresses.getOrDefault(peer, address));
         PeerLink link = new PeerLink(peer, loop, prng.split(), dial, handshake, new Links(), this::roomForEntries);
         links.put(peer, link);
         return link;

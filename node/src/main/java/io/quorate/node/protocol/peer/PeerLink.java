@@ -23,7 +23,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -97,7 +96,7 @@ final class PeerLink {
             NodeId peer,
             EventLoop loop,
             Prng prng,
-            Function<PeerLane, Dialer.Line> dial,
+            Supplier<Dialer.Line> dial,
             PeerHandshake handshake,
             Listener listener,
             Supplier<QueueRoom> room) {
@@ -105,9 +104,8 @@ final class PeerLink {
         this.handshake = handshake;
         this.loop = loop;
         this.listener = listener;
-        this.control =
-                lane(CONTROL, prng.split(), () -> dial.apply(PeerLane.CONTROL), () -> QueueRoom.of(MAX_CONTROL_BYTES));
-        this.replicate = lane(REPLICATE, prng.split(), () -> dial.apply(PeerLane.REPLICATE), room);
+        this.control = lane(CONTROL, prng.split(), dial, () -> QueueRoom.of(MAX_CONTROL_BYTES));
+        this.replicate = lane(REPLICATE, prng.split(), dial, room);
     }
 
     private OutboundLane lane(

@@ -9,6 +9,10 @@ import java.util.Map;
 /** The work that a call brings to the loop of its socket. */
 public enum CallLoad {
     NO_RECORDS(0),
+
+    /** A peer's control stream. It has no records, but a message for each batch that the peer has stored. */
+    ACKNOWLEDGEMENTS(0),
+
     READS(1),
 
     /** An appended record costs about twice as much as a read one, because it comes in smaller messages and is checked. */
@@ -20,7 +24,8 @@ public enum CallLoad {
             LogServiceGrpc.getAppendMethod().getFullMethodName(), APPENDS,
             LogServiceGrpc.getAppendSessionMethod().getFullMethodName(), APPENDS,
             LogServiceGrpc.getMultiAppendMethod().getFullMethodName(), APPENDS,
-            PeerServiceGrpc.getReplicateMethod().getFullMethodName(), APPENDS);
+            PeerServiceGrpc.getReplicateMethod().getFullMethodName(), APPENDS,
+            PeerServiceGrpc.getControlMethod().getFullMethodName(), ACKNOWLEDGEMENTS);
 
     private final int weight;
 
