@@ -413,7 +413,7 @@ final class MemberCore {
             becomeFollower(term(), Optional.empty(), FollowerCause.HELD_BACK, "held back, though " + reason);
         } else {
             outbox.event(new RaftEvent.BecamePreCandidate(term(), cause, reason));
-            enter(new PreCandidate(this, earlyCampaign));
+            enter(new PreCandidate(this, cause, earlyCampaign));
         }
     }
 

@@ -13,6 +13,8 @@ import java.util.Optional;
  * are. It knows no leader: it must be able to grant the pre-votes of others, or a group could refuse itself for ever.
  */
 final class PreCandidate extends Campaign {
+    private final CampaignCause cause;
+
     /** The term in which this member would be a candidate. */
     private final long campaignTerm;
 
@@ -20,8 +22,9 @@ final class PreCandidate extends Campaign {
     private boolean withdrawn;
 
     /** @param earlyCampaign see {@link ElectionTimer#restartForCampaign} */
-    PreCandidate(MemberCore core, int earlyCampaign) {
+    PreCandidate(MemberCore core, CampaignCause cause, int earlyCampaign) {
         super(core, earlyCampaign);
+        this.cause = cause;
         this.campaignTerm = core.term() + 1;
         tally.grant(core.self());
         PreVoteRequest request = new PreVoteRequest(campaignTerm, core.log().last());
@@ -40,12 +43,14 @@ final class PreCandidate extends Campaign {
     }
 
     /**
-     * Busy survivors of a leader often begin their campaigns within one round trip. Two rivals with equal logs would each
-     * win the other's pre-vote, and then split the votes. So the one with the higher id withdraws.
+     * Crowded drivers, and busy members whose connections to the leader broke, begin their campaigns within one round
+     * trip. Two rivals with equal logs would each win the other's pre-vote, and then split the votes. So the one with the
+     * higher id withdraws.
      */
     @Override
     void onRivalSupported(NodeId rival, PreVoteRequest request) {
-        withdrawn |= request.term() == campaignTerm && rival.compareTo(core.self()) < 0;
+        boolean together = core.isCrowded() || cause == CampaignCause.LEADER_DISCONNECTED;
+        withdrawn |= together && request.term() == campaignTerm && rival.compareTo(core.self()) < 0;
     }
 
     @Override

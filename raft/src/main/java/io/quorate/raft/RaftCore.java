@@ -155,6 +155,7 @@ public final class RaftCore {
      *   <li>The group quiesces after one heartbeat interval.
      *   <li>It also quiesces while a minority is absent. The driver must then {@link #wake} the leader now and then, if
      *       one of the {@link #absentFollowers} may be back.
+     *   <li>Of two members that ask each other for a pre-vote, one withdraws.
      * </ul>
      */
     public void setCrowded(boolean crowded) {

@@ -164,7 +164,7 @@ class CampaignTest {
     }
 
     @Test
-    @DisplayName("a pre-candidate leaves the term to a rival with a lower id, so that the votes are not split")
+    @DisplayName("after a broken connection, a pre-candidate leaves the term to a rival with a lower id")
     void rivals() {
         assertEquals(RaftCore.Role.PRE_CANDIDATE, roleAfterCrossedPreVotes(N2, N1));
         assertEquals(RaftCore.Role.CANDIDATE, roleAfterCrossedPreVotes(N1, N2));
@@ -173,6 +173,8 @@ class CampaignTest {
     private static RaftCore.Role roleAfterCrossedPreVotes(NodeId self, NodeId rival) {
         RaftCore core =
                 new RaftCore(CONFIG, self, voters(3), recovered(new HardState(1, Optional.empty()), 1), new Prng(1));
+        core.step(N3, heartbeat(1, 0));
+        core.disconnected(N3);
         tickUntilCampaign(core);
         core.step(rival, new PreVoteRequest(2, id(1, 1)));
         core.step(rival, new PreVoteResponse(2, true));

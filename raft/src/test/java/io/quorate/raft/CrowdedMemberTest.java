@@ -5,11 +5,13 @@ import static io.quorate.raft.CoreFixture.N1;
 import static io.quorate.raft.CoreFixture.N2;
 import static io.quorate.raft.CoreFixture.N3;
 import static io.quorate.raft.CoreFixture.command;
+import static io.quorate.raft.CoreFixture.id;
 import static io.quorate.raft.CoreFixture.leader;
 import static io.quorate.raft.CoreFixture.persistAll;
 import static io.quorate.raft.CoreFixture.recovered;
 import static io.quorate.raft.CoreFixture.sent;
 import static io.quorate.raft.CoreFixture.tick;
+import static io.quorate.raft.CoreFixture.tickUntilCampaign;
 import static io.quorate.raft.CoreFixture.voters;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -21,6 +23,8 @@ import io.quorate.raft.message.AppendAccepted;
 import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.Heartbeat;
 import io.quorate.raft.message.HeartbeatResponse;
+import io.quorate.raft.message.PreVoteRequest;
+import io.quorate.raft.message.PreVoteResponse;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
@@ -231,5 +235,20 @@ class CrowdedMemberTest {
         leader.drain();
         tick(leader, TIMEOUT);
         assertEquals(RaftCore.Role.FOLLOWER, leader.role());
+    }
+
+    @Test
+    @DisplayName("leaves the term to a rival with a lower id, so that the votes are not split")
+    void rivals() {
+        assertEquals(RaftCore.Role.PRE_CANDIDATE, roleAfterCrossedPreVotes(N2, N1));
+        assertEquals(RaftCore.Role.CANDIDATE, roleAfterCrossedPreVotes(N1, N2));
+    }
+
+    private static RaftCore.Role roleAfterCrossedPreVotes(NodeId self, NodeId rival) {
+        RaftCore core = follower(self);
+        tickUntilCampaign(core);
+        core.step(rival, new PreVoteRequest(2, id(1, 1)));
+        core.step(rival, new PreVoteResponse(2, true));
+        return core.role();
     }
 }
