@@ -238,6 +238,20 @@ class GrpcTransportTest {
     }
 
     @Test
+    @DisplayName("goes on after the frames that a stream asks for at first")
+    void manyFrames() throws IOException {
+        Node[] pair = connectedPair();
+
+        for (int frame = 1; frame <= 200; frame++) {
+            int sent = frame;
+            pair[0].send(N2, List.of(heartbeat(sent)));
+            Await.until("frame " + sent, () -> pair[1].messages.size() == sent);
+        }
+
+        assertEquals(heartbeat(200), pair[1].messages.get(199));
+    }
+
+    @Test
     @DisplayName("keeps a peer's frames outside the limits for requests")
     void peersAreNotLimited() throws Exception {
         Node[] pair = connectedPair();
