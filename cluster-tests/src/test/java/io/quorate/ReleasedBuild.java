@@ -13,7 +13,8 @@ import java.util.Optional;
  */
 public enum ReleasedBuild {
     FIRST("744bd9c", 0),
-    SECOND("1c4b6be", 1);
+    SECOND("1c4b6be", 1),
+    THIRD("d1ac6d1", 2);
 
     private final String commit;
     private final int featureLevel;

@@ -49,7 +49,10 @@ class ReleasedLibrariesTest {
                         Arguments.of(release, "raft", RaftCore.class),
                         Arguments.of(release, "log-store", LogStore.class),
                         Arguments.of(release, "proto", RecordBatch.class)));
-        return Stream.concat(ofAll, Stream.of(Arguments.of(ReleasedBuild.SECOND, "testkit", TestCluster.class)));
+        Stream<Arguments> testKits = Stream.of(ReleasedBuild.values())
+                .filter(release -> release != ReleasedBuild.FIRST)
+                .map(release -> Arguments.of(release, "testkit", TestCluster.class));
+        return Stream.concat(ofAll, testKits);
     }
 
     /** Returns the module of this build that contains the class, whether it is a jar or a directory. */

@@ -192,7 +192,7 @@ class UpgradeLiveTest {
         load.awaitProgress("with node " + node.id() + " back", RATE / 4);
     }
 
-    private void assertNodeThreeIsOlderAndNotDead() {
+    private void assertNodeThreeIsOlderAndNotDead(ReleasedBuild release) {
         try (DirectChannels channels =
                 new DirectChannels(ClientConfig.of(cluster.node(2).clientAddress()))) {
             var node = InspectionServiceGrpc.newBlockingStub(
@@ -201,8 +201,11 @@ class UpgradeLiveTest {
                             node.getStatus(GetStatusRequest.getDefaultInstance())
                                     .getStatus())
                     .filter(found -> found.getHealth() == Health.HEALTH_HEALTHY));
-            assertEquals(List.of(3), status.getCoverage().getOlderNodeIdsList());
-            assertEquals(Presence.PRESENCE_OLDER_RELEASE, status.getNodes(2).getPresence());
+            boolean reports = release.featureLevel() >= Feature.NODE_REPORTS.level();
+            assertEquals(reports ? List.of() : List.of(3), status.getCoverage().getOlderNodeIdsList());
+            assertEquals(
+                    reports ? Presence.PRESENCE_UP : Presence.PRESENCE_OLDER_RELEASE,
+                    status.getNodes(2).getPresence());
         }
     }
 
@@ -263,7 +266,10 @@ class UpgradeLiveTest {
     }
 
     /** Neither an older nor a newer node may report success for a change that the older one cannot apply. */
-    private void assertReplicasCannotChange() {
+    private void assertReplicasCannotChangeTooEarly(ReleasedBuild release) {
+        if (release.featureLevel() >= Feature.REPLICA_COUNT.level()) {
+            return;
+        }
         QuorateException refusal =
                 assertThrows(QuorateException.class, () -> client.admin().alterTopic("moved", 0, 3, TopicOptions.NONE));
         assertEquals("FEATURE_NOT_ENABLED", refusal.reason());
@@ -284,7 +290,7 @@ class UpgradeLiveTest {
             MixedVersionsTopic versions = new MixedVersionsTopic(client);
             versions.appendWithEachCodec("before");
             versions.assertWrongOffsetIsRefused(isFirst ? "FEATURE_NOT_ENABLED" : "OFFSET_CONFLICT");
-            assertReplicasCannotChange();
+            assertReplicasCannotChangeTooEarly(release);
             Map<String, List<String>> before = contents();
             assertEquals(RECORDS - TRIMMED, before.get(FILLED.get(2).toString()).size());
             client.admin().createTopic("orders", 1, 3);
@@ -299,11 +305,11 @@ class UpgradeLiveTest {
                 versions.appendWithEachCodec("half-way");
                 versions.assertWrongOffsetIsRefused("FEATURE_NOT_ENABLED", "OFFSET_CONFLICT");
                 versions.assertIsPrinted(run(latest, "read", MixedVersionsTopic.NAME));
-                assertReplicasCannotChange();
+                assertReplicasCannotChangeTooEarly(release);
                 restart(cluster.node(1), released, load);
                 restart(cluster.node(1), latest, load);
 
-                assertNodeThreeIsOlderAndNotDead();
+                assertNodeThreeIsOlderAndNotDead(release);
                 String halfWay = status();
                 assertTrue(
                         halfWay.contains("feature level " + release.featureLevel() + " of " + Feature.HIGHEST_LEVEL

@@ -23,9 +23,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TopicSettingTest {
     private static final Path PAGE = Path.of("..", "docs", "reference", "topic-settings.md");
 
-    /** The feature level of each setting that was released. A release adds its settings here. */
-    private static final Map<String, Integer> RELEASED =
-            Map.of("max.batch.bytes", 0, "retention.bytes", 0, "retention.ms", 0);
+    /** The feature level of each setting that was released. A release adds its settings there. */
+    private static final Path RELEASED = Path.of("src/test/resources/released/topic-settings.txt");
 
     private static TopicSettings.Change parsed(String name, String text) {
         return ((Result.Ok<TopicSettings.Change>) TopicSettings.Change.NONE.with(Map.of(name, text))).value();
@@ -60,11 +59,15 @@ class TopicSettingTest {
 
     @Test
     @DisplayName("keeps its feature level once it is released, and needs the highest level until then")
-    void level() {
-        assertTrue(TopicSetting.all().keySet().containsAll(RELEASED.keySet()));
+    void level() throws IOException {
+        Map<String, Integer> released = Files.readAllLines(RELEASED).stream()
+                .map(line -> line.split(" "))
+                .collect(Collectors.toMap(words -> words[0], words -> Integer.valueOf(words[1])));
+
+        assertTrue(TopicSetting.all().keySet().containsAll(released.keySet()));
         TopicSetting.all()
                 .forEach((name, row) -> assertEquals(
-                        RELEASED.getOrDefault(name, Feature.HIGHEST_LEVEL),
+                        released.getOrDefault(name, Feature.HIGHEST_LEVEL),
                         row.feature().level(),
                         name));
     }
