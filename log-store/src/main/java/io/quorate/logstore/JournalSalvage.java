@@ -120,7 +120,7 @@ public final class JournalSalvage {
      * Gives a log its term, its vote and its intact young entries. A log with damaged segments gets no entries.
      *
      * @param isDryRun whether all changes stay in memory
-     * @param reader may read the result
+     * @param reader may read the result, and raise its term
      * @throws CorruptLogException if the log's own files cannot be opened; they are not changed
      */
     public Outcome restore(long groupId, boolean isDryRun, Substitute substitute, Consumer<LogStore> reader) {
@@ -132,6 +132,8 @@ public final class JournalSalvage {
             Outcome outcome = extend(store, remains.of(groupId), substitute);
             store.leaveJournal();
             reader.accept(store);
+            // The journal is only in memory, so a new term must reach the log's own files too.
+            store.leaveJournal();
             return outcome;
         }
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
+import io.quorate.internal.v1.StoredLife;
 import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.JournalSalvage;
@@ -8,9 +9,12 @@ import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LostEntry;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.KnownPeersFile;
+import io.quorate.node.cluster.admission.LifeCodec;
+import io.quorate.node.cluster.admission.LifeFile;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.TopicState.PartitionState;
 import io.quorate.node.replication.group.GroupLog;
@@ -18,6 +22,8 @@ import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.node.seam.Life;
+import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
@@ -29,6 +35,7 @@ import java.util.TreeSet;
 /**
  * Lets a stopped node go on after its journal is LOST, at an operator's word. The logs keep their segments and the
  * entries of all intact rounds. Lost records before intact ones become {@link LossMarker}s, so that offsets stay.
+ * New records get the offsets of those that are lost at the end of a log, so each log makes a {@linkplain Breaks break}.
  *
  * <p>The node may have forgotten votes and acknowledgements. That harms nobody if it has no peers. A node with peers
  * gets a new disk id and loses its registry, so it stays out like a node with a lost disk (promise P10). Once
@@ -68,7 +75,7 @@ public final class LostJournal {
 
     /** Says what {@link #acceptLoss} may lose, a sentence for each log. Changes nothing. */
     public List<String> losses() {
-        return new Pass(true).run();
+        return new Pass(true, 0).run();
     }
 
     /**
@@ -77,8 +84,8 @@ public final class LostJournal {
      * @param newDiskId a random number; used only if the node has peers
      * @return the sentences of {@link #losses}, and what to do next
      */
-    public List<String> acceptLoss(long newDiskId) {
-        Pass pass = new Pass(false);
+    public List<String> acceptLoss(long newDiskId, long nowMillis) {
+        Pass pass = new Pass(false, nowMillis);
         salvage.begin();
         List<String> report = pass.run();
         if (pass.hasPeers()) {
@@ -87,6 +94,8 @@ public final class LostJournal {
             peersFile.write(new KnownPeers(OptionalInt.empty(), List.of(), peers.nodes()));
             // The stamps say nothing about the new disk id.
             directory.stamps().adopt();
+        } else {
+            pass.breakLife();
         }
         report.add("the damaged journal is kept in "
                 + salvage.finish(pass.hasPeers() ? newDiskId : directory.incarnation()));
@@ -100,8 +109,13 @@ public final class LostJournal {
         private final MetadataStateMachine registry = new MetadataStateMachine((request, outcome) -> {});
         private final List<String> report = new ArrayList<>();
 
-        Pass(boolean isDryRun) {
+        private final long nowMillis;
+        private long highestTerm;
+        private long highestGroupId;
+
+        Pass(boolean isDryRun, long nowMillis) {
             this.isDryRun = isDryRun;
+            this.nowMillis = nowMillis;
             if (salvage.mayBeRepeated()) {
                 report.add("if an earlier attempt was interrupted, this list lacks the records that it has replaced by"
                         + " empty ones, and the logs that it has moved to set-aside");
@@ -184,9 +198,10 @@ public final class LostJournal {
 
         private void restore(long groupId) {
             List<String> losses = new ArrayList<>();
+            highestGroupId = Math.max(highestGroupId, groupId);
             try {
-                JournalSalvage.Outcome outcome =
-                        salvage.restore(groupId, isDryRun, lost -> Optional.of(LossMarker.inPlaceOf(lost)), log -> {});
+                JournalSalvage.Outcome outcome = salvage.restore(
+                        groupId, isDryRun, lost -> Optional.of(LossMarker.inPlaceOf(lost)), this::breakLog);
                 describe(outcome.replaced(), losses);
                 if (outcome.mayLackEnd()) {
                     losses.add("records from offset " + outcome.nextOffset()
@@ -196,13 +211,34 @@ public final class LostJournal {
                 losses.add("its own files cannot be used: " + damaged.getMessage());
             }
             if (!registry.hasGiven(groupId) && !hasPeers()) {
-                // The next topic would get this group id, and with it these records.
                 losses.add("its topic is lost, so its log is set aside"
                         + (isDryRun ? "" : " in " + salvage.setAside(groupId)));
             }
             if (registry.partition(groupId).map(this::isOnlyHere).orElse(!registry.hasGiven(groupId))) {
                 losses.forEach(loss -> report.add(nameOf(groupId) + ": " + loss));
             }
+        }
+
+        /** A node with peers shares their life, so only its own logs can make the break. */
+        private void breakLog(LogStore log) {
+            long term = log.hardState().term();
+            highestTerm = Math.max(highestTerm, term);
+            if (!isDryRun && hasPeers()) {
+                log.putHardState(new HardState(Breaks.after(term, nowMillis), Optional.empty()));
+            }
+        }
+
+        /** Covers the logs and the topics of which nothing is left too. */
+        void breakLife() {
+            LifeFile file = new LifeFile(disk, directory.root());
+            StoredLife stored = file.read();
+            Life before = LifeCodec.decode(stored.getLife());
+            long groupId = Math.max(Math.max(highestGroupId, registry.nextGroupId()), before.groupId());
+            Life next = before.from(
+                    nowMillis,
+                    Breaks.after(Math.max(highestTerm, before.generation()), nowMillis),
+                    Breaks.after(groupId, nowMillis));
+            file.write(stored.toBuilder().setLife(LifeCodec.encode(next)).build());
         }
 
         private boolean isOnlyHere(PartitionState partition) {

@@ -27,6 +27,7 @@ import io.quorate.node.cluster.metadata.Change;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.Peers;
+import io.quorate.node.cluster.recovery.Adoption;
 import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.SecuritySetup;
@@ -42,7 +43,9 @@ import io.quorate.raft.log.NodeId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -85,6 +88,9 @@ final class StartedNode implements Transport.Receiver {
     private final Lives lives;
     private final SetAsideWarning setAside;
     private final Consumer<Sources> onAdmitted;
+    /** The peers that have asked to be admitted with a copy of their directory, since this node started. */
+    private final Set<NodeId> peersOnCopies = new TreeSet<>();
+
     private Candidacy candidacy;
 
     /** The {@link AdmittedNode}'s while the node can serve, and otherwise one that refuses. */
@@ -305,6 +311,7 @@ final class StartedNode implements Transport.Receiver {
             return;
         }
         try {
+            breakIfAllAreCopies();
             stamps.begin();
             AdmittedNode node = new AdmittedNode(
                     settings,
@@ -337,6 +344,19 @@ final class StartedNode implements Transport.Receiver {
             return;
         }
         onOpened.run();
+    }
+
+    /** A peer on its original directory proves that this copy is current. Without one, the cluster may be restored. */
+    private void breakIfAllAreCopies() {
+        if (stamps.lineage().origin() == PeerMessage.Origin.COPY && peersOnCopies.containsAll(contacts.others())) {
+            lives.restartAs(Adoption.lifeOfCopy(
+                    seams.disk(),
+                    directory,
+                    settings.clusterId(),
+                    settings.nodeId(),
+                    lives.own(),
+                    loop.clock().currentTimeMillis()));
+        }
     }
 
     /** Handles a peer's verdict on this node's disk. */
@@ -510,6 +530,9 @@ final class StartedNode implements Transport.Receiver {
     private void onStatus(NodeId from, PeerMessage.Status status) {
         boolean levelChanged = peers.onFeatureLevel(from, status.featureLevel());
         peers.onZone(from, status);
+        if (status.lineage().origin() == PeerMessage.Origin.COPY) {
+            peersOnCopies.add(from);
+        }
         boolean wasOutdated = isOutdated(from);
         boolean hadClaim = guard.hasOpenClaim(from);
 

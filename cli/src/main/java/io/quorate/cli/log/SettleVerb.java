@@ -105,7 +105,7 @@ final class SettleVerb extends Verb {
 
     private void salvage(Path path, LostJournal lost) {
         if (acceptsLoss) {
-            output.print(terminal(), lost.acceptLoss(new SecureRandom().nextLong()));
+            output.print(terminal(), lost.acceptLoss(new SecureRandom().nextLong(), System.currentTimeMillis()));
             return;
         }
         output.print(terminal(), lost.losses());

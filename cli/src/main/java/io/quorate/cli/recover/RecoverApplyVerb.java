@@ -50,6 +50,8 @@ final class RecoverApplyVerb extends RecoveryStep {
                     "if the nodes that are gone cannot come back, repeat the command with --accept-loss",
                     null);
         }
-        terminal().println(onDirectory(directory, path -> Recovery.apply(new NioDisk(), path, plan)));
+        terminal()
+                .println(onDirectory(
+                        directory, path -> Recovery.apply(new NioDisk(), path, plan, System.currentTimeMillis())));
     }
 }

@@ -2,13 +2,51 @@
 package io.quorate.node.api;
 
 /**
- * Recognises a break in a partition's history by its generations. A recovery or a restore from a backup may give offsets
- * a second time, and raises the generation by {@link #JUMP}. An election raises it by one.
+ * Makes and recognises the breaks in a partition's history. Every step that may give offsets a second time raises the
+ * generation by {@link #JUMP} or more. An election raises it by one.
+ *
+ * <p>The histories that a break gives up may have had breaks of their own, of which nothing is left. So the generation of
+ * a break comes from the clock. It is the seconds since 2023, plus as many {@link #STEP}s as the jump needs:
+ *
+ * <pre>
+ *   the survivor has    the clock says    the break gets
+ *                  7       130,000,000       130,000,000
+ *                  7       130,000,600       130,000,600    ten minutes later, from another disk
+ *        130,000,603       130,001,200       132,001,200    again ten minutes later, from the second history
+ * </pre>
+ *
+ * <p>Two histories can share a generation only if one has more elections than there are seconds between their breaks,
+ * apart from whole steps of 23 days.
+ *
+ * <p>Kafka's clients see a generation as 31 bits. The clock takes at most 30, however wrong it is. That leaves more than
+ * 500 steps, and the clock gives one back every 23 days.
  */
 public final class Breaks {
     public static final long JUMP = 1_000_000;
 
+    /** Two jumps, so that the number of steps does not depend on the few elections since the last break. */
+    private static final long STEP = 2 * JUMP;
+
+    private static final long CLOCK_START_SECONDS = 1_672_531_200;
+    private static final long CLOCK_RANGE = 1L << 30;
+
     private Breaks() {}
+
+    /**
+     * The first generation after a break that is made now. Group ids jump by the same rule.
+     *
+     * @param highest the highest one that is known to have been used
+     */
+    public static long after(long highest, long nowMillis) {
+        long clock = Math.floorMod(nowMillis / 1_000 - CLOCK_START_SECONDS, CLOCK_RANGE);
+        long missing = Math.max(0, highest + JUMP - clock);
+        return clock + (missing + STEP - 1) / STEP * STEP;
+    }
+
+    /** The generation of a break that was planned at one time, and is made at a later one. */
+    public static long postponed(long generation, long plannedMillis, long nowMillis) {
+        return generation + Math.max(0, nowMillis / 1_000 - plannedMillis / 1_000) % STEP;
+    }
 
     /** Half a jump is enough, because the lost history may have had elections that the saved log does not know. */
     public static boolean lieBetween(long olderGeneration, long newerGeneration) {

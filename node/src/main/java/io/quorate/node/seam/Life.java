@@ -31,6 +31,11 @@ public record Life(
         return id != other.id && !tentative && sinceMillis > other.sinceMillis && formerDisks.contains(itsDiskId);
     }
 
+    /** The same life, after a break that needs no new id. */
+    public Life from(long nowMillis, long lowestGeneration, long lowestGroupId) {
+        return new Life(id, Math.max(nowMillis, sinceMillis), lowestGeneration, lowestGroupId, formerDisks, tentative);
+    }
+
     public Life established() {
         return new Life(id, sinceMillis, generation, groupId, formerDisks, false);
     }

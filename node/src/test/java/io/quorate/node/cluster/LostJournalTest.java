@@ -32,26 +32,35 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("After an extent of its journal has rotted, and the operator has accepted the loss,")
 class LostJournalTest {
     private static final Path ROOT = Path.of("/data");
     private static final int BLOCK = 4096;
     private static final int RECORDS = 4;
+    private static final long NOW_MILLIS = 1_700_000_060_000L;
     private static final TopicPartition A = new TopicPartition("a", 0);
     private static final TopicPartition B = new TopicPartition("b", 0);
 
-    /** Appends to both partitions at once, so that their records go to the journal. */
     private static void fill(VirtualCluster cluster) {
+        fill(cluster, A, B);
+    }
+
+    /** Appends to both partitions at once, so that their records go to the journal. Returns the last two appends. */
+    private static List<VirtualCluster.Append> fill(VirtualCluster cluster, TopicPartition one, TopicPartition other) {
+        List<VirtualCluster.Append> sent = new ArrayList<>();
         for (int offset = 0; offset < RECORDS; offset++) {
-            List<VirtualCluster.Append> sent = new ArrayList<>();
-            for (TopicPartition partition : List.of(A, B)) {
+            sent.clear();
+            for (TopicPartition partition : List.of(one, other)) {
                 sent.add(VirtualCluster.send(
                         VirtualCluster.target(cluster.leader(partition), partition), plain(text(partition, offset))));
             }
             cluster.await("the answers", () -> sent.stream().allMatch(append -> append.baseOffset >= 0));
             cluster.run(10);
         }
+        return sent;
     }
 
     private static String text(TopicPartition partition, long offset) {
@@ -98,7 +107,7 @@ class LostJournalTest {
             long operations = node.disk().operations();
             List<String> announced = lost.losses();
             assertEquals(operations, node.disk().operations(), "the announcement changes nothing");
-            List<String> report = lost.acceptLoss(77);
+            List<String> report = lost.acceptLoss(77, NOW_MILLIS);
             for (int line = 0; line < announced.size(); line++) {
                 assertTrue(report.get(line).startsWith(announced.get(line)), report + " after " + announced);
             }
@@ -219,10 +228,39 @@ class LostJournalTest {
         assertTrue(report.contains("its topic is lost, so its log is set aside in"), report);
     }
 
+    @ParameterizedTest(name = "{0} nodes")
+    @ValueSource(ints = {1, 3})
+    @DisplayName("the only replica of a partition makes a break before it gives the offsets of lost records again")
+    void lostEnd(int nodes) {
+        VirtualCluster cluster = VirtualCluster.started(nodes);
+        cluster.create("a", 1, 1, 0).value();
+        cluster.topic("b");
+        TopicPartition other = cluster.topic("c");
+        VirtualCluster.Append lost = fill(cluster, A, B).get(0);
+        fill(cluster, other, B);
+        VirtualNode node = cluster.leader(A);
+        node.kill();
+        // The journal may have begun its other file since, with a copy of the record.
+        rotRoundWith(node.disk(), text(A, RECORDS - 1));
+        if (contents(node.disk(), ROOT.resolve("journal/1")).contains(text(A, RECORDS - 1))) {
+            rotRoundWith(node.disk(), text(A, RECORDS - 1));
+        }
+
+        acceptLoss(node);
+        node.start();
+        cluster.run(3_000);
+        if (nodes > 1) {
+            cluster.change(new ClusterChange.ReadmitNode(node.id().value())).value();
+            cluster.run(3_000);
+        }
+
+        ReusedOffsetsTest.assertToldApart(cluster, A, lost);
+    }
+
     private static List<String> acceptLoss(Disk disk) {
         try (DataDirectory directory = DataDirectory.open(disk, ROOT, "test", 1, 0)) {
             return LostJournal.find(disk, directory, new NodeId(1))
-                    .map(lost -> lost.acceptLoss(77))
+                    .map(lost -> lost.acceptLoss(77, NOW_MILLIS))
                     .orElse(List.of());
         }
     }

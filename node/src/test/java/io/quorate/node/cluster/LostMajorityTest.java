@@ -111,7 +111,7 @@ class LostMajorityTest {
     }
 
     private String apply(Plan plan, int node) {
-        return Recovery.apply(cluster.node(node).disk(), DATA, Optional.of(plan))
+        return Recovery.apply(cluster.node(node).disk(), DATA, Optional.of(plan), cluster.currentTimeMillis())
                 .orElseThrow();
     }
 
@@ -596,7 +596,7 @@ class LostMajorityTest {
 
         assertRefused("nodes 1 and 2 have gone on in different histories", () -> plan(3));
 
-        // Their lives no longer show it, but their topics have the same group ids.
+        // A further plan does not hide the life in which node 1 has served.
         apply(plan(2, 3), 1);
         assertRefused("have gone on in different histories", () -> plan(3));
     }
@@ -749,7 +749,7 @@ class LostMajorityTest {
         if (node.disk().exists(DATA.resolve("RECOVERY"))) {
             assertRefused("`quorate recover apply /data` finishes it", node::start);
             node.kill();
-            Recovery.apply(node.disk(), DATA, Optional.empty());
+            Recovery.apply(node.disk(), DATA, Optional.empty(), cluster.currentTimeMillis());
             assertTrue(apply(plan, id).contains("already"));
         } else {
             apply(plan, id);

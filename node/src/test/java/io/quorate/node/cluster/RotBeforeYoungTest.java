@@ -212,6 +212,24 @@ class RotBeforeYoungTest {
         assertEquals(RESERVED, cluster.append(orders, plain("more")).baseOffset);
     }
 
+    @Test
+    @DisplayName("makes a break if it goes on from an intact log that lags, because offsets are then used again")
+    void wholePeerEndsWithinDamage() {
+        fill(3);
+        cluster.node(3).kill();
+        VirtualCluster.Append lost = cluster.append(orders, plain("record " + RECORDS));
+        for (VirtualNode node : List.of(cluster.node(1), cluster.node(2))) {
+            restartSettled(node);
+            node.kill();
+            rot(node, 5, 0xAA);
+        }
+        cluster.all().forEach(VirtualNode::start);
+
+        acceptLoss(cluster.node(1));
+
+        ReusedOffsetsTest.assertToldApart(cluster, orders, lost);
+    }
+
     @ParameterizedTest(name = "the others are damaged from record {0} on")
     @ValueSource(ints = {2, 5})
     @DisplayName("starts on the replica whose young entries reach furthest, which first takes what the others have")

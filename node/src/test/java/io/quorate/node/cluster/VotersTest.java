@@ -479,7 +479,7 @@ class VotersTest {
         assertEquals(Plan.Verdict.MAY_LACK, registryWithout(voters));
 
         Plan plan = planWithout(voters);
-        survivors.forEach(node -> Recovery.apply(node.disk(), DATA, Optional.of(plan)));
+        survivors.forEach(node -> Recovery.apply(node.disk(), DATA, Optional.of(plan), cluster.currentTimeMillis()));
         survivors.forEach(VirtualNode::start);
         cluster.awaitReady();
         awaitVoters(4);

@@ -253,7 +253,11 @@ public final class RecoveryRun {
                 node.disk().crashAfter(1 + prng.nextInt(80));
             }
             try {
-                Recovery.apply(node.disk(), MachineDisk.DATA_DIRECTORY, Optional.of(plan));
+                Recovery.apply(
+                        node.disk(),
+                        MachineDisk.DATA_DIRECTORY,
+                        Optional.of(plan),
+                        NodeClock.START_MILLIS + time.nowMillis());
                 isDone = true;
             } catch (SimulatedCrash | RuntimeException crash) {
                 if (!node.disk().isDown()) {

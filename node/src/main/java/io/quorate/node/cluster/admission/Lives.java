@@ -85,6 +85,15 @@ public final class Lives {
         return durable.equals(latest);
     }
 
+    /** Durably replaces the life, before the node has opened its logs. Blocks. */
+    public void restartAs(Life life) {
+        StoredLife next = latest.toBuilder().setLife(LifeCodec.encode(life)).build();
+        file.write(next);
+        durable = next;
+        latest = next;
+        own = life;
+    }
+
     /**
      * Notes the life of a peer, which differs from this node's.
      *

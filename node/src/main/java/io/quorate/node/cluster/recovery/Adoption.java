@@ -3,10 +3,10 @@ package io.quorate.node.cluster.recovery;
 
 import io.quorate.internal.v1.StoredLife;
 import io.quorate.logstore.CorruptLogException;
+import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.DirectoryInspection.Owner;
 import io.quorate.logstore.Journal;
 import io.quorate.logstore.LogStore;
-import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
 import io.quorate.node.api.Breaks;
@@ -16,6 +16,7 @@ import io.quorate.node.cluster.admission.KnownPeersFile;
 import io.quorate.node.cluster.admission.LifeCodec;
 import io.quorate.node.seam.Life;
 import io.quorate.raft.Prng;
+import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,8 +30,23 @@ import java.util.Optional;
  * before. It is tentative until a majority shares it. Blocks.
  */
 public final class Adoption {
-    /** About three years. Kafka's clients see a generation as 31 bits. */
-    private static final long MAX_AGE_SECONDS = 100_000_000;
+    /** The highest term and group id that a directory knows of. */
+    private record Highest(long term, long groupId) {
+        static Highest in(StoppedNode node, Life life) {
+            long term = life.generation();
+            long groupId = life.groupId();
+            Journal journal = node.readJournal();
+            for (long group : node.groups(journal)) {
+                groupId = Math.max(groupId, group);
+                try (LogStore store = node.dryRun(journal, group)) {
+                    term = Math.max(term, store.hardState().term());
+                } catch (CorruptLogException unusable) {
+                    // The node reports it, and the replica takes no records.
+                }
+            }
+            return new Highest(term, groupId);
+        }
+    }
 
     private Adoption() {}
 
@@ -70,6 +86,19 @@ public final class Adoption {
         });
     }
 
+    /**
+     * The life of a node that starts on a copy without an adoption, when all other nodes do too. The originals may have
+     * gone on, so the node makes a break. It keeps the id of its life and skips no group ids, because its peers may run
+     * an older release.
+     *
+     * @param directory no log of it is open
+     */
+    public static Life lifeOfCopy(
+            Disk disk, DataDirectory directory, String clusterId, NodeId id, Life before, long nowMillis) {
+        Highest used = Highest.in(new StoppedNode(disk, directory, clusterId, id), before);
+        return before.from(nowMillis, Breaks.after(used.term(), nowMillis), used.groupId() + 1);
+    }
+
     /** The next life would be the latest of all, and would stop the nodes of the life that has superseded this one. */
     private static void checkNotSuperseded(StoppedNode node) {
         int by = node.life().read().getSupersededBy();
@@ -89,31 +118,15 @@ public final class Adoption {
         StoredLife stored = node.life().read();
         boolean isRepeated = stored.getLife().getTentative();
         Life before = LifeCodec.decode(isRepeated ? stored.getPrevious() : stored.getLife());
-        long term = before.generation();
-        long groupId = before.groupId();
-        long newestMillis = 0;
-        Journal journal = node.readJournal();
-        for (long group : node.groups(journal)) {
-            groupId = Math.max(groupId, group);
-            try (LogStore store = node.dryRun(journal, group)) {
-                term = Math.max(term, store.hardState().term());
-                newestMillis = store.segments().stream()
-                        .mapToLong(SegmentInfo::maxTimestampMillis)
-                        .reduce(newestMillis, Math::max);
-            } catch (CorruptLogException unusable) {
-                // The node reports it. The jump is far larger than the difference between two groups.
-            }
-        }
-        // One more for each second of its age. So a backup that is restored twice does not repeat its generations.
-        long age = newestMillis == 0 ? 0 : Math.max(0, Math.min((nowMillis - newestMillis) / 1_000, MAX_AGE_SECONDS));
+        Highest used = Highest.in(node, before);
         List<Long> disks = new ArrayList<>(before.formerDisks());
         known.nodes().values().forEach(peer -> disks.add(peer.incarnation()));
         disks.add(node.directory().incarnation());
         Life next = new Life(
                 new Prng(before.id()).nextLong() | 1,
                 Math.max(nowMillis, before.sinceMillis() + 1),
-                term + Breaks.JUMP + age,
-                groupId + Breaks.JUMP + age,
+                Breaks.after(used.term(), nowMillis),
+                Breaks.after(used.groupId(), nowMillis),
                 disks,
                 true);
         return stored.toBuilder()

@@ -102,7 +102,13 @@ public final class Plan {
                             : "warning: this registry has no users; if the cluster was secured lately, it is open again");
         }
         if (groups().stream().skip(1).anyMatch(group -> group.verdict() != Verdict.COMPLETE)) {
-            lines.add("warning: new records get the offsets of lost ones, and consumer groups may read records again");
+            lines.add("warning: new records get the offsets of lost ones; consumer groups that were further go back to"
+                    + " the first lost offset, and others may read records again; a reader that keeps its own offset"
+                    + " without a generation must be moved back by hand");
+        }
+        if (message.getLife().getGeneration() > Integer.MAX_VALUE) {
+            lines.add("warning: generations start at " + message.getLife().getGeneration() + ", and leader epochs end"
+                    + " at " + Integer.MAX_VALUE + ", so Kafka's clients are not told of this break");
         }
         if (message.getGoneCount() > 0) {
             lines.add("warning: nodes that are gone must not start on their old directories: until they reach a"

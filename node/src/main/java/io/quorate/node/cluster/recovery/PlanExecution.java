@@ -130,8 +130,11 @@ final class PlanExecution {
         writePeers();
         node.committed().delete();
         node.directory().stamps().adopt();
-        StoredLife.Builder next =
-                StoredLife.newBuilder().setLife(plan.getLife()).setRestartedIn(life.generation());
+        StoredLife before = node.life().read();
+        StoredLife.Builder next = StoredLife.newBuilder()
+                .setLife(plan.getLife())
+                .setPrevious(before.getLife().getId() == life.id() ? before.getPrevious() : before.getLife())
+                .setRestartedIn(life.generation());
         restarted.values().forEach(group -> next.addRestarted(group.toBuilder().clearTopic()));
         node.life().write(next.build());
         node.plan().delete();

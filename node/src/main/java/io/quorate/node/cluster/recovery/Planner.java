@@ -141,9 +141,18 @@ final class Planner {
                 .reduce(Math.max(before.groupId(), registry.getNextGroupId()), Math::max);
         List<Long> disks = new ArrayList<>(before.formerDisks());
         survivors.peers().forEach(peer -> disks.add(peer.getNode().getDiskId()));
-        // The life that has superseded the survivors is one jump ahead of them, and its readers must see a break too.
-        long jump = survivors.supersededBy().isEmpty() ? Breaks.JUMP : 2 * Breaks.JUMP;
-        return new Life(id, Math.max(nowMillis, before.sinceMillis() + 1), term + jump, groupId + jump, disks, false);
+        if (!survivors.supersededBy().isEmpty()) {
+            // The life that has superseded the survivors is a break ahead of them, and its readers must see one too.
+            term = Breaks.after(term, nowMillis);
+            groupId = Breaks.after(groupId, nowMillis);
+        }
+        return new Life(
+                id,
+                Math.max(nowMillis, before.sinceMillis() + 1),
+                Breaks.after(term, nowMillis),
+                Breaks.after(groupId, nowMillis),
+                disks,
+                false);
     }
 
     private PlannedGroup decide(SurveyedPartition partition) {

@@ -5,6 +5,7 @@ import io.quorate.internal.v1.RecoveryPlan;
 import io.quorate.internal.v1.SurvivorReport;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.DirectoryAdvice;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -80,21 +81,22 @@ public final class Recovery {
      * @param plan empty to finish an interrupted run
      * @return a sentence about the result; empty if the path is no data directory
      */
-    public static Optional<String> apply(Disk disk, Path directory, Optional<Plan> plan) {
+    public static Optional<String> apply(Disk disk, Path directory, Optional<Plan> plan, long nowMillis) {
         return StoppedNode.open(disk, directory).map(opened -> {
             try (StoppedNode node = opened) {
                 return "node " + node.id().value()
-                        + (apply(node, plan.map(Plan::message)) ? " is recovered" : " was recovered already")
+                        + (apply(node, plan.map(Plan::message), nowMillis) ? " is recovered" : " was recovered already")
                         + "; start it when the plan is applied to all survivors";
             }
         });
     }
 
     /** Returns false if nothing was left to do. */
-    private static boolean apply(StoppedNode node, Optional<RecoveryPlan> given) {
+    private static boolean apply(StoppedNode node, Optional<RecoveryPlan> given, long nowMillis) {
         Optional<RecoveryPlan> begun = node.plan().read();
         if (begun.isPresent()) {
-            if (given.isPresent() && !given.equals(begun)) {
+            if (given.isPresent()
+                    && given.get().getLife().getId() != begun.get().getLife().getId()) {
                 throw new RecoveryRefusedException(
                         "another plan was begun on this directory",
                         "finish that with `quorate recover apply " + DirectoryAdvice.word(node.root())
@@ -106,12 +108,21 @@ public final class Recovery {
         RecoveryPlan plan = given.orElseThrow(() -> new RecoveryRefusedException(
                 "no recovery is unfinished on this directory",
                 "give the plan with --plan; that is safe even if it was applied already"));
-        PlanExecution execution = new PlanExecution(node, plan);
+        PlanExecution execution = new PlanExecution(node, asOf(plan, nowMillis));
         if (node.life().read().getLife().getId() == plan.getLife().getId()) {
             return false;
         }
         execution.checkUnchanged();
         execution.run();
         return true;
+    }
+
+    /** A plan may be applied again later, to a snapshot of the same directory. That is another break. */
+    private static RecoveryPlan asOf(RecoveryPlan plan, long nowMillis) {
+        RecoveryPlan.Builder now = plan.toBuilder();
+        now.getLifeBuilder()
+                .setGeneration(Breaks.postponed(
+                        plan.getLife().getGeneration(), plan.getLife().getSinceMs(), nowMillis));
+        return now.build();
     }
 }

@@ -70,18 +70,20 @@ final class Survivors {
      * has far higher terms, and wins. But the terms of two lives without a break between them decide nothing.
      */
     private static boolean haveServedSideBySide(SurvivorReport one, SurvivorReport other) {
-        Life a = LifeCodec.decode(one.getLife().getLife());
-        Life b = LifeCodec.decode(other.getLife().getLife());
+        Life a = servedIn(one);
+        Life b = servedIn(other);
         return a.id() != b.id()
-                && hasServed(one)
-                && hasServed(other)
                 && !Breaks.lieBetween(a.generation(), b.generation())
                 && !Breaks.lieBetween(b.generation(), a.generation());
     }
 
-    private static boolean hasServed(SurvivorReport report) {
-        long lowest = report.getLife().getLife().getGeneration();
-        return report.getLogsList().stream().anyMatch(log -> log.getLastTerm() >= lowest);
+    /** The latest life that has entries in the survivor's logs, as far as its directory remembers. */
+    private static Life servedIn(SurvivorReport report) {
+        return Stream.of(report.getLife().getLife(), report.getLife().getPrevious())
+                .map(LifeCodec::decode)
+                .filter(life -> report.getLogsList().stream().anyMatch(log -> log.getLastTerm() >= life.generation()))
+                .findFirst()
+                .orElse(Life.FIRST);
     }
 
     /**

@@ -56,11 +56,15 @@ final class History {
                         || (confirmed && generation > appliedTerm()));
     }
 
-    /** Whether this replica has heard of a break after the generation, and must catch up before it can compare. */
+    /**
+     * Whether this replica must catch up before it can compare: it has heard of a break after the generation, or the
+     * reader has seen a break that this log lacks.
+     */
     boolean lacksBreakAfter(long generation) {
-        return isInDoubt(generation, false)
-                && generation >= breakTerm()
-                && !Breaks.lieBetween(generation, appliedTerm());
+        return Breaks.lieBetween(appliedTerm(), generation)
+                || isInDoubt(generation, false)
+                        && generation >= breakTerm()
+                        && !Breaks.lieBetween(generation, appliedTerm());
     }
 
     /**
@@ -112,8 +116,10 @@ final class History {
                 found -> answer.accept(found.flatMap(end -> {
                     // If the break itself is trimmed, nothing tells any more on which side of it the reader's offset
                     // was.
-                    boolean isKnown =
-                            end.isTrimmed() ? !Breaks.lieBetween(generation, end.term()) : end.term() == generation;
+                    boolean isKnown = end.isTrimmed()
+                            ? !Breaks.lieBetween(generation, end.term())
+                                    && (generation >= breakTerm() || end.term() < breakTerm())
+                            : end.term() == generation;
                     return isKnown && offset <= end.offset()
                             ? new Result.Ok<>(OptionalLong.empty())
                             : changedAt(Math.min(offset, end.offset()));

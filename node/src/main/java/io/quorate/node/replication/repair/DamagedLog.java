@@ -6,6 +6,7 @@ import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LostEntry;
 import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.Snapshot;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.replication.group.GroupName;
@@ -82,12 +83,17 @@ record DamagedLog(GroupName name, LogStore store, long term, long committedIndex
      * Replaces the damaged entries with markers at the same indexes. Only if {@link LossCheck} allows it.
      *
      * @param hasWholePeer whether an intact log reaches into the damage. It has not been compared with a log whose end
-     *     is unknown, so it may have the damaged entries. Only that end is given up then
+     *     is unknown, so it may have the damaged entries. Only that end is given up then. That log may lag, and new
+     *     records then get the offsets of lost ones. So this replica makes a break, and no leader is elected without it
      * @param copies the damaged entries that peers still have, by index
      */
-    LostRecords giveUp(Damage damage, boolean hasWholePeer, Map<Long, LogEntry> copies) {
+    LostRecords giveUp(Damage damage, boolean hasWholePeer, Map<Long, LogEntry> copies, long nowMillis) {
         List<LostEntry> lost = List.of();
         if (damage.isOpenEnded() && hasWholePeer) {
+            if (InternalTopic.holdsRecords(name.topic())) {
+                store.putHardState(new HardState(Breaks.after(store.hardState().term(), nowMillis), Optional.empty()));
+                store.force();
+            }
             store.losses().giveUpEnd();
         } else if (!InternalTopic.holdsRecords(name.topic())) {
             lost = store.losses().giveUpKnown(LossMarker::inPlaceOf, notTooNew(copies));

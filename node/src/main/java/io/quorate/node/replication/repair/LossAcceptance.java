@@ -8,6 +8,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.partition.PartitionRefusals;
+import io.quorate.node.seam.Clock;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import java.util.Map;
@@ -30,11 +31,13 @@ final class LossAcceptance {
     private final NodeId self;
     private final DamagedLog log;
     private final LossCheck check;
+    private final Clock clock;
 
     /** The latest part that was asked for. A peer that has answered and could not help is not asked again. */
     private Optional<IntactPart> asked = Optional.empty();
 
-    LossAcceptance(NodeId self, DamagedLog log, LossCheck check) {
+    LossAcceptance(NodeId self, DamagedLog log, LossCheck check, Clock clock) {
+        this.clock = clock;
         this.self = self;
         this.log = log;
         this.check = check;
@@ -94,9 +97,10 @@ final class LossAcceptance {
     /** The task that gives up the damaged entries, except those of which there are copies. It blocks. */
     Supplier<Result<LostRecords>> givingUp(Damage damage, Map<Long, LogEntry> copies) {
         boolean hasWholePeer = check.wholePeerMayHave(damage.firstIndex());
+        long nowMillis = clock.currentTimeMillis();
         return () -> {
             try {
-                return new Result.Ok<>(log.giveUp(damage, hasWholePeer, copies));
+                return new Result.Ok<>(log.giveUp(damage, hasWholePeer, copies, nowMillis));
             } catch (IllegalArgumentException cannot) {
                 String cure = copies.isEmpty()
                         ? ""

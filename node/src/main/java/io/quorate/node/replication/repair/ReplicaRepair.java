@@ -158,7 +158,7 @@ final class ReplicaRepair {
         this.tasks = new StoreTasks(loop, backgroundExecutor);
         this.source = new DamagedSource(transport, tasks, log.store());
         this.lossCheck = new LossCheck(self);
-        this.loss = new LossAcceptance(self, log, lossCheck);
+        this.loss = new LossAcceptance(self, log, lossCheck, loop.clock());
         this.search = new CopySearch(loop, transport, log, lossCheck, timeout, () -> ++round);
         this.givingUp = new GivingUp(self, log, tasks, observer, loss, search);
         this.sources = sources;
