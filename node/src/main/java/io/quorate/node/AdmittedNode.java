@@ -17,6 +17,7 @@ import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.CoordinatorReplica;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.coordinator.routing.ConsumerGroups;
+import io.quorate.node.cluster.coordinator.routing.KnownBreaks;
 import io.quorate.node.cluster.events.BothObservers;
 import io.quorate.node.cluster.events.FlightRecorder;
 import io.quorate.node.cluster.leaders.ClusterLeaderLocator;
@@ -273,7 +274,14 @@ final class AdmittedNode {
                 seams.prng(),
                 (long) settings.tickMillis() * settings.raft().electionTimeoutTicks());
         groups = new ConsumerGroups(
-                context, settings.clientAddress(), settings.groups(), metadata, replicas, catalog, questions);
+                context,
+                settings.clientAddress(),
+                settings.groups(),
+                metadata,
+                replicas,
+                catalog,
+                questions,
+                new KnownBreaks(loop, questions, leaders, peers, life));
         balancer = new LeaderBalancer(
                 self,
                 loop,

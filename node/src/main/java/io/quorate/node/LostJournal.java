@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
-import io.quorate.internal.v1.StoredLife;
 import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.JournalSalvage;
@@ -13,7 +12,6 @@ import io.quorate.node.api.Breaks;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.KnownPeersFile;
-import io.quorate.node.cluster.admission.LifeCodec;
 import io.quorate.node.cluster.admission.LifeFile;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.TopicState.PartitionState;
@@ -22,7 +20,6 @@ import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.node.replication.partition.LossMarker;
-import io.quorate.node.seam.Life;
 import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
@@ -230,15 +227,12 @@ public final class LostJournal {
 
         /** Covers the logs and the topics of which nothing is left too. */
         void breakLife() {
-            LifeFile file = new LifeFile(disk, directory.root());
-            StoredLife stored = file.read();
-            Life before = LifeCodec.decode(stored.getLife());
-            long groupId = Math.max(Math.max(highestGroupId, registry.nextGroupId()), before.groupId());
-            Life next = before.from(
-                    nowMillis,
-                    Breaks.after(Math.max(highestTerm, before.generation()), nowMillis),
-                    Breaks.after(groupId, nowMillis));
-            file.write(stored.toBuilder().setLife(LifeCodec.encode(next)).build());
+            long groupId = Math.max(highestGroupId, registry.nextGroupId());
+            new LifeFile(disk, directory.root())
+                    .change(before -> before.from(
+                            nowMillis,
+                            Breaks.after(Math.max(highestTerm, before.generation()), nowMillis),
+                            Breaks.after(Math.max(groupId, before.groupId()), nowMillis)));
         }
 
         private boolean isOnlyHere(PartitionState partition) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.api;
 
+import java.util.List;
+
 /**
  * Makes and recognises the breaks in a partition's history. Every step that may give offsets a second time raises the
  * generation by {@link #JUMP} or more. An election raises it by one.
@@ -29,6 +31,18 @@ public final class Breaks {
 
     private static final long CLOCK_START_SECONDS = 1_672_531_200;
     private static final long CLOCK_RANGE = 1L << 30;
+
+    /**
+     * A break in a partition's log.
+     *
+     * @param generation the first one after it; 0 if the break is trimmed
+     * @param offset the first one after it
+     * @param sinceMillis no record from that offset on was appended earlier
+     */
+    public record Place(long generation, long offset, long sinceMillis) {}
+
+    /** The breaks of a partition, as its leader has found them in this generation. */
+    public record Found(long groupId, long generation, List<Place> places) {}
 
     private Breaks() {}
 

@@ -111,7 +111,13 @@ public enum Feature {
     LEARNERS(2),
 
     /** A node reports on itself to its peers. They ask each node whose release knows this feature, before it is on. */
-    NODE_REPORTS(2);
+    NODE_REPORTS(2),
+
+    /**
+     * A coordinator asks the leader of a partition for its breaks, and moves the offsets of groups back. It asks each
+     * node whose release knows this feature, before it is on: after a recovery, the nodes that are gone hold the level.
+     */
+    BREAKS_FOR_GROUPS(3);
 
     /** The highest level that this release knows. A release that reports no level knows level 0. */
     public static final int HIGHEST_LEVEL =

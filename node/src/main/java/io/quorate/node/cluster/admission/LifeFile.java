@@ -6,7 +6,9 @@ import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
 import io.quorate.node.api.DirectoryAdvice;
+import io.quorate.node.seam.Life;
 import java.nio.file.Path;
+import java.util.function.UnaryOperator;
 
 /** Stores the {@link Life} of a data directory. A directory in the cluster's first life needs no file. Blocks. */
 public final class LifeFile {
@@ -36,5 +38,12 @@ public final class LifeFile {
 
     public void write(StoredLife life) {
         file.replace(life.toByteArray());
+    }
+
+    /** Changes the life, and keeps the rest of the file. */
+    public void change(UnaryOperator<Life> change) {
+        StoredLife stored = read();
+        Life next = change.apply(LifeCodec.decode(stored.getLife()));
+        write(stored.toBuilder().setLife(LifeCodec.encode(next)).build());
     }
 }

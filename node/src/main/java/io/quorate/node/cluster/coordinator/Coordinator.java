@@ -17,6 +17,7 @@ import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.raft.log.EntryId;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -84,6 +85,15 @@ public final class Coordinator {
 
     public HeartbeatCoordinator heartbeats() {
         return heartbeats;
+    }
+
+    /** From the applied state, without asking a majority. */
+    public Optional<Group> group(String name) {
+        return machine.group(name);
+    }
+
+    public Collection<Group> groups() {
+        return machine.groups();
     }
 
     /** Answers when the command is committed and applied. */

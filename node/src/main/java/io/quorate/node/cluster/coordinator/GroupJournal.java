@@ -46,8 +46,9 @@ final class GroupJournal {
             recordMember(EventKind.GROUP_MEMBER_JOINED, join.member().id() + " joined " + group);
         } else if (command instanceof Command.Leave leave) {
             recordMember(EventKind.GROUP_MEMBER_LEFT, leave.member() + departure(leave.cause(), group));
-        } else if (command instanceof Command.Reset) {
-            observer.onGroupEvent(groupId, EventKind.GROUP_RESET, "the offsets of " + group + " were reset");
+        } else if (command instanceof Command.Reset reset) {
+            String how = reset.isAtBreak() ? " were moved back to where records were lost" : " were reset";
+            observer.onGroupEvent(groupId, EventKind.GROUP_RESET, "the offsets of " + group + how);
         } else if (command instanceof Command.DeleteOffsets delete) {
             String topics = delete.topics().size() == 1
                     ? "topic \"" + delete.topics().get(0) + "\""

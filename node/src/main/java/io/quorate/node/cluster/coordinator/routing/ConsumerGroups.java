@@ -18,6 +18,7 @@ public final class ConsumerGroups {
     private final LocalLeaders local;
     private final Attempts attempts;
     private final LagSurvey survey;
+    private final OffsetRewind rewind;
     private final GroupApi api;
 
     /** @param address where clients reach this node */
@@ -28,14 +29,23 @@ public final class ConsumerGroups {
             MetadataService metadata,
             LocalReplicas replicas,
             TopicCatalog catalog,
-            Questions questions) {
+            Questions questions,
+            KnownBreaks breaks) {
         local = new LocalLeaders(node, metadata, replicas, catalog, settings);
         local.register(questions);
         attempts = new Attempts(node.loop(), node.observer());
         OffsetFinder finder = new OffsetFinder(node.loop(), node.locator(), catalog, questions);
         survey = new LagSurvey(node.loop(), local, catalog, finder, node.observer());
+        rewind = new OffsetRewind(breaks, catalog);
         api = new GroupRequests(
-                node, address, settings, catalog, new Coordinators(metadata, local, questions), attempts, finder);
+                node,
+                address,
+                settings,
+                catalog,
+                new Coordinators(metadata, local, questions),
+                attempts,
+                finder,
+                rewind);
     }
 
     /** Returns the partition of the internal topic that stores a group. */
@@ -63,8 +73,9 @@ public final class ConsumerGroups {
         local.replicas().forEach(CoordinatorReplica::onRegistryChanged);
     }
 
-    /** Call at intervals. Renews the metrics. */
+    /** Call at intervals. Checks the offsets against breaks, and renews the metrics. */
     public void housekeep() {
+        local.replicas().forEach(replica -> replica.coordinator().ifOkOrElse(rewind::housekeep, elsewhere -> {}));
         survey.run();
     }
 

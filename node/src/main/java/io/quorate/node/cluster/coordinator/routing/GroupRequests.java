@@ -47,6 +47,7 @@ final class GroupRequests implements GroupApi {
     private final Attempts attempts;
     private final OffsetFinder finder;
     private final OffsetReset resets;
+    private final OffsetRewind rewind;
 
     /** @param address where clients reach this node */
     GroupRequests(
@@ -56,7 +57,8 @@ final class GroupRequests implements GroupApi {
             TopicCatalog catalog,
             Coordinators coordinators,
             Attempts attempts,
-            OffsetFinder finder) {
+            OffsetFinder finder,
+            OffsetRewind rewind) {
         this.self = node.self();
         this.address = address;
         this.settings = settings;
@@ -64,6 +66,7 @@ final class GroupRequests implements GroupApi {
         this.coordinators = coordinators;
         this.attempts = attempts;
         this.finder = finder;
+        this.rewind = rewind;
         this.resets = new OffsetReset(catalog, finder, node.time(), node.features());
     }
 
@@ -77,7 +80,11 @@ final class GroupRequests implements GroupApi {
     <T> Attempts.Step<T> atCoordinator(
             String group, boolean creates, BiConsumer<Coordinator, Consumer<Result<T>>> step) {
         return answer -> coordinators.find(
-                group, creates, found -> found.orRefuse(answer, coordinator -> step.accept(coordinator, answer)));
+                group,
+                creates,
+                found -> found.orRefuse(
+                        answer,
+                        coordinator -> rewind.unlessMoving(group, answer, () -> step.accept(coordinator, answer))));
     }
 
     /** Like {@link #atCoordinator}, with a current registry. An older one might take a deleted topic for its successor. */
@@ -86,7 +93,8 @@ final class GroupRequests implements GroupApi {
         return atCoordinator(
                 group,
                 creates,
-                (coordinator, answer) -> coordinators.whenCurrent(answer, () -> step.accept(coordinator, answer)));
+                (coordinator, answer) -> coordinators.whenCurrent(
+                        answer, () -> rewind.unlessMoving(group, answer, () -> step.accept(coordinator, answer))));
     }
 
     /** Goes on with the result of a look-up. If it fails, the topic may be new, so it is repeated on a current registry. */
@@ -111,7 +119,7 @@ final class GroupRequests implements GroupApi {
 
     @Override
     public OffsetApi kafkaOffsets() {
-        return new OffsetRequests(this, coordinators, catalog);
+        return new OffsetRequests(this, coordinators, catalog, rewind);
     }
 
     @Override
@@ -162,7 +170,8 @@ final class GroupRequests implements GroupApi {
         lookUp(() -> findTopics(hello.resume() ? List.of() : hello.topics()), answer, known -> {
             if (stream.isOpen()) {
                 Command.Join join = new Command.Join(hello.group(), RequestChecks.profileOf(hello), hello.formerIds());
-                coordinator.join(join, hello, stream, answer);
+                rewind.beforeRead(
+                        coordinator, hello.group(), answer, () -> coordinator.join(join, hello, stream, answer));
             } else {
                 // The client has given up. As a member it would hold partitions for a whole session.
                 answer.accept(new Result.Ok<>(false));
@@ -213,9 +222,15 @@ final class GroupRequests implements GroupApi {
         lookUp(
                 () -> Result.all(commit.offsets().stream().map(this::resolve).toList()),
                 answer,
-                offsets -> coordinator.submit(
-                        new Command.Commit(commit.group(), commit.memberId(), commit.sequence(), offsets),
-                        result -> answer.accept(result.map(Effect::offsets).mapRefusal(this::withPartitionName))));
+                offsets -> rewind.beforeCommit(
+                        coordinator,
+                        commit.group(),
+                        offsets.stream().map(Command.NewOffset::partition).toList(),
+                        answer,
+                        () -> coordinator.submit(
+                                new Command.Commit(commit.group(), commit.memberId(), commit.sequence(), offsets),
+                                result -> answer.accept(
+                                        result.map(Effect::offsets).mapRefusal(this::withPartitionName)))));
     }
 
     private Result<Command.NewOffset> resolve(GroupOffsets.Offset offset) {
@@ -247,9 +262,13 @@ final class GroupRequests implements GroupApi {
     public void offsets(String group, List<String> topics, boolean withLag, Consumer<Result<GroupOffsets>> answer) {
         Attempts.Step<GroupOffsets> step = withCurrentTopics(group, !topics.isEmpty(), (coordinator, done) -> {
             coordinator.noteFetch(group);
-            coordinator.read(
-                    reports -> findTopics(topics).flatMap(known -> reports.offsets(group, topics)),
-                    withLag ? read -> read.orRefuse(done, offsets -> addLag(offsets, done)) : done);
+            rewind.beforeRead(
+                    coordinator,
+                    group,
+                    done,
+                    () -> coordinator.read(
+                            reports -> findTopics(topics).flatMap(known -> reports.offsets(group, topics)),
+                            withLag ? read -> read.orRefuse(done, offsets -> addLag(offsets, done)) : done));
         });
         serve(RequestChecks.group(group).or(() -> RequestChecks.topics(topics, 0)), QUERY_BYTES, answer, step);
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator.routing;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.GroupApi;
@@ -25,9 +26,11 @@ import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.hosting.LocalReplicas;
+import io.quorate.node.replication.partition.BreakSearch;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.raft.Membership;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,6 +63,7 @@ final class LocalLeaders {
                 CreateTopic.KIND, in -> new CreateTopic(), (question, answer) -> createTopic(answer));
         questions.register(ListGroups.KIND, ListGroups::read, this::listGroups);
         questions.register(FindOffsets.KIND, FindOffsets::read, this::findOffsets);
+        BreaksCodec.register(questions, this::findBreaks);
     }
 
     static GroupName nameOf(TopicPartition partition) {
@@ -137,23 +141,39 @@ final class LocalLeaders {
                 all -> answer.accept(new Result.Ok<>(found)));
     }
 
-    private void find(Place place, ReadConsistency consistency, Consumer<Result<FoundOffset>> answer) {
-        Result<PartitionReplica> replica = catalog.name(place.partition())
+    private void findBreaks(List<Long> partitions, Consumer<List<Breaks.Found>> answer) {
+        Gather.<Long, Result<Breaks.Found>>all(
+                partitions,
+                (groupId, done) -> partitionReplica(groupId)
+                        .orRefuse(done, found -> found.run(partition -> BreakSearch.run(partition, done))),
+                all -> {
+                    List<Breaks.Found> served = new ArrayList<>();
+                    all.forEach(result -> result.ifOkOrElse(served::add, leftOut -> {}));
+                    answer.accept(served);
+                });
+    }
+
+    private Result<PartitionReplica> partitionReplica(long groupId) {
+        return catalog.name(groupId)
                 .map(LocalLeaders::nameOf)
                 .filter(name -> InternalTopic.holdsRecords(name.topic()))
                 .map(replicas::find)
                 .orElseGet(() -> Attempts.later("this node does not know the partition"));
-        replica.orRefuse(
-                answer,
-                found -> found.run(partition -> {
-                    if (place.timeMillis() == Place.END) {
-                        partition.tail(
-                                Freshness.of(consistency),
-                                tail -> answer.accept(
-                                        tail.map(marks -> new FoundOffset(marks.highWatermark(), marks))));
-                    } else {
-                        partition.findOffset(place.timeMillis(), Freshness.of(consistency), answer);
-                    }
-                }));
+    }
+
+    private void find(Place place, ReadConsistency consistency, Consumer<Result<FoundOffset>> answer) {
+        partitionReplica(place.partition())
+                .orRefuse(
+                        answer,
+                        found -> found.run(partition -> {
+                            if (place.timeMillis() == Place.END) {
+                                partition.tail(
+                                        Freshness.of(consistency),
+                                        tail -> answer.accept(
+                                                tail.map(marks -> new FoundOffset(marks.highWatermark(), marks))));
+                            } else {
+                                partition.findOffset(place.timeMillis(), Freshness.of(consistency), answer);
+                            }
+                        }));
     }
 }

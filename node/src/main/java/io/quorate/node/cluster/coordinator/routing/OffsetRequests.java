@@ -28,11 +28,13 @@ final class OffsetRequests implements OffsetApi {
     private final GroupRequests requests;
     private final Coordinators coordinators;
     private final TopicCatalog catalog;
+    private final OffsetRewind rewind;
 
-    OffsetRequests(GroupRequests requests, Coordinators coordinators, TopicCatalog catalog) {
+    OffsetRequests(GroupRequests requests, Coordinators coordinators, TopicCatalog catalog, OffsetRewind rewind) {
         this.requests = requests;
         this.coordinators = coordinators;
         this.catalog = catalog;
+        this.rewind = rewind;
     }
 
     @Override
@@ -74,9 +76,15 @@ final class OffsetRequests implements OffsetApi {
         if (valid.isEmpty()) {
             answer.accept(new Result.Ok<>(verdicts));
         } else {
-            coordinator.submit(
-                    new Command.Replace(group, sender.isMember() ? sender : Sender.NO_MEMBER, valid),
-                    result -> answer.accept(result.map(stored -> verdicts)));
+            Command commit = new Command.Replace(group, sender.isMember() ? sender : Sender.NO_MEMBER, valid);
+            List<Long> partitions =
+                    valid.stream().map(Command.LastOffset::partition).toList();
+            rewind.beforeCommit(
+                    coordinator,
+                    group,
+                    partitions,
+                    answer,
+                    () -> coordinator.submit(commit, result -> answer.accept(result.map(stored -> verdicts))));
         }
     }
 
@@ -97,7 +105,7 @@ final class OffsetRequests implements OffsetApi {
     public void fetch(String group, Sender sender, Predicate<String> topics, Consumer<Result<List<Offset>>> answer) {
         Attempts.Step<List<Offset>> step = requests.withCurrentTopics(group, false, (coordinator, done) -> {
             coordinator.noteFetch(group);
-            coordinator.fetch(group, sender, topics, done);
+            rewind.beforeRead(coordinator, group, done, () -> coordinator.fetch(group, sender, topics, done));
         });
         requests.serve(
                 RequestChecks.group(group).or(() -> RequestChecks.sender(sender)),

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator.state;
 
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.raft.log.Payload;
 import java.util.List;
@@ -196,6 +197,15 @@ public sealed interface Command {
 
         public Reset(String group, List<NewOffset> offsets) {
             this(group, offsets, List.of());
+        }
+
+        /** The coordinator's own reset after a break. It names a topic that no member can read, so it presumes nothing. */
+        public static Reset atBreak(String group, List<NewOffset> offsets) {
+            return new Reset(group, offsets, List.of(GroupApi.TOPIC));
+        }
+
+        public boolean isAtBreak() {
+            return topics.contains(GroupApi.TOPIC);
         }
     }
 

@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static io.quorate.node.cluster.VirtualCluster.plain;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClassicGroupApi;
+import io.quorate.node.api.GroupMembers.Assigned;
+import io.quorate.node.api.OffsetApi;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.recovery.Plan;
+import io.quorate.raft.log.Payload;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@DisplayName("The offset of a consumer group, when its partition has lost records at a break")
+class GroupsAfterBreakTest {
+    private static final int KEPT = 4;
+    private static final int SEEN = 10;
+
+    private final VirtualCluster cluster = VirtualCluster.started(3);
+    private final VirtualRecovery operator = new VirtualRecovery(cluster);
+    private final VirtualGroup group = new VirtualGroup(cluster, "billing");
+    private final TopicPartition orders = new TopicPartition("orders", 0);
+
+    private VirtualNode home;
+    private SimulatedDisk early;
+    private int generation;
+
+    /** The only replica takes some records, its disk is copied, and it takes more. */
+    @BeforeEach
+    void fill() {
+        cluster.create("orders", 1, 1, 0).value();
+        group.location();
+        cluster.run(3_000);
+        append(KEPT);
+        home = cluster.leader(orders);
+        early = home.snapshot();
+        generation = append(SEEN - KEPT);
+    }
+
+    private int append(int count) {
+        String[] texts = IntStream.range(0, count).mapToObj(String::valueOf).toArray(String[]::new);
+        long appendedIn = cluster.append(orders, plain(texts)).generation;
+        cluster.run(200);
+        return (int) appendedIn;
+    }
+
+    private Plan loseNewRecords() {
+        cluster.run(200);
+        operator.stopAll();
+        home.restore(early);
+        return operator.planFrom(1, 2, 3);
+    }
+
+    private void recover() {
+        operator.recover(loseNewRecords(), 1, 2, 3);
+    }
+
+    private long fetched() {
+        return group.fetch(OffsetApi.Sender.NO_MEMBER).value().get(0).offset();
+    }
+
+    private void restartAll() {
+        operator.stopAll();
+        operator.startAll();
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @ValueSource(strings = {"a plain commit", "Kafka's commit", "Kafka's commit with an epoch", "a member's commit"})
+    @DisplayName("goes back to the break, although new records have passed it")
+    void movedBack(String kind) {
+        switch (kind) {
+            case "a plain commit" -> group.commit(orders, SEEN).value();
+            case "Kafka's commit" ->
+                group.replace(OffsetApi.Sender.NO_MEMBER, orders, SEEN).value();
+            case "Kafka's commit with an epoch" ->
+                group.replace(OffsetApi.Sender.NO_MEMBER, new OffsetApi.Offset(orders, SEEN, generation, ""))
+                        .value();
+            default -> {
+                VirtualGroup.Worker worker = group.join("a", "", "orders");
+                group.work(4_000, worker);
+                worker.commit(worker.partitions().get(0), SEEN).value();
+            }
+        }
+
+        recover();
+        append(2 * SEEN);
+
+        assertEquals(KEPT, fetched());
+        assertEquals(KEPT, group.committed(orders));
+    }
+
+    @Test
+    @DisplayName("goes back to 0 if the partition starts empty, and is what a new member gets")
+    void startsEmpty() {
+        group.commit(orders, SEEN).value();
+        cluster.run(200);
+        operator.stopAll();
+        int[] others =
+                IntStream.of(1, 2, 3).filter(id -> id != home.id().value()).toArray();
+
+        Plan plan = operator.planFrom(others);
+        operator.recover(plan, others);
+        append(2 * SEEN);
+
+        VirtualGroup.Worker worker = group.join("a", "", "orders");
+        group.work(4_000, worker);
+        assertEquals(
+                List.of(OptionalLong.of(0)),
+                worker.partitions().stream().map(Assigned::committed).toList());
+        assertTrue(plan.describe().toString().contains("go back to the first lost offset"), plan.describe()::toString);
+    }
+
+    @Test
+    @DisplayName("is given to nobody before it has gone back, however early a consumer asks")
+    void askedEarly() {
+        group.commit(orders, SEEN).value();
+        Plan plan = loseNewRecords();
+        IntStream.of(1, 2, 3).forEach(id -> operator.apply(plan, id));
+        cluster.all().forEach(VirtualNode::start);
+
+        List<OffsetApi.Offset> given = new ArrayList<>();
+        // From the first moment on, every answer is a refusal or the right offset.
+        for (int attempt = 0; attempt < 300; attempt++) {
+            cluster.run(10);
+            for (VirtualNode node : cluster.all()) {
+                node.api()
+                        .groups()
+                        .ifOkOrElse(
+                                api -> api.kafkaOffsets()
+                                        .fetch(
+                                                "billing",
+                                                OffsetApi.Sender.NO_MEMBER,
+                                                topic -> true,
+                                                result -> result.ifOkOrElse(given::addAll, refusal -> {})),
+                                refusal -> {});
+            }
+        }
+
+        assertEquals(
+                List.of((long) KEPT),
+                given.stream().map(OffsetApi.Offset::offset).distinct().toList());
+    }
+
+    @Test
+    @DisplayName("stays if it lies before the break")
+    void beforeBreak() {
+        group.commit(orders, KEPT - 1).value();
+
+        recover();
+        append(SEEN);
+
+        assertEquals(KEPT - 1, fetched());
+    }
+
+    @Test
+    @DisplayName("goes back only once: a commit of new records stays, also with a new coordinator")
+    void onlyOnce() {
+        group.commit(orders, SEEN).value();
+        recover();
+        append(2 * SEEN);
+
+        group.commit(orders, SEEN + 1).value();
+        restartAll();
+
+        assertEquals(SEEN + 1, fetched());
+    }
+
+    @Test
+    @DisplayName("goes back again if a reader commits it after the break, with the generation of a lost record")
+    void lateCommit() {
+        group.commit(orders, 1).value();
+        recover();
+        append(2 * SEEN);
+
+        group.replace(OffsetApi.Sender.NO_MEMBER, new OffsetApi.Offset(orders, SEEN, generation, ""))
+                .value();
+
+        assertEquals(KEPT, fetched());
+    }
+
+    @Test
+    @DisplayName("may lie beyond the end of a topic that was created after the break")
+    void laterTopic() {
+        recover();
+        TopicPartition later = cluster.topic("later");
+
+        group.commit(later, SEEN).value();
+        cluster.append(later, plain("first"));
+        restartAll();
+
+        assertEquals(SEEN, group.committed(later));
+    }
+
+    @Test
+    @DisplayName("is not committed again by one of Kafka's members, which must join anew")
+    void runningMember() {
+        ClassicGroupApi.Sender sender = new ClassicGroupApi.Sender("billing", "a", "");
+        ClassicGroupApi.Join join = new ClassicGroupApi.Join(
+                sender,
+                true,
+                "host",
+                60_000,
+                60_000,
+                ClassicGroupApi.CONSUMER,
+                List.of(new ClassicGroupApi.Offer("range", Payload.EMPTY)));
+        long number = group.<ClassicGroupApi.Generation>ask(
+                        (api, answer) -> api.classic().join(join, answer))
+                .value()
+                .number();
+        ClassicGroupApi.Sync sync = new ClassicGroupApi.Sync(sender, number, "", "", Map.of("a", Payload.EMPTY));
+        group.<ClassicGroupApi.Synced>ask((api, answer) -> api.classic().sync(sync, answer))
+                .value();
+        OffsetApi.Sender member = new OffsetApi.Sender("a", "", number);
+        group.replace(member, orders, SEEN).value();
+
+        recover();
+        append(2 * SEEN);
+
+        assertEquals(
+                Refusal.Reason.UNKNOWN_MEMBER,
+                group.replace(member, orders, SEEN).refusal().reason());
+        assertEquals(KEPT, fetched());
+    }
+}
