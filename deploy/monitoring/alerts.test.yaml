@@ -22,6 +22,22 @@ tests:
       - expr: count (ALERTS{alertname="QuorateAllNodesDown", alertstate="firing"})
         eval_time: 62m
         exp_samples: [{ labels: '{}', value: 1 }]
+      - expr: count (ALERTS{alertname="QuorateAllNodesDown", alertstate="firing"})
+        eval_time: 180m
+        exp_samples: [{ labels: '{}', value: 1 }]
+
+  # Service discovery has dropped the targets of one of two clusters. It may have been removed, so the alert ends after an hour.
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="quorate/test/log", instance="a"}', values: 1x180 }
+      - { series: 'up{job="quorate/shop/log", instance="a"}', values: 1x59 stale }
+    alert_rule_test:
+      - { alertname: QuorateAllNodesDown, eval_time: 60m, exp_alerts: [] }
+      - { alertname: QuorateAllNodesDown, eval_time: 122m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="QuorateAllNodesDown", alertstate="firing"})
+        eval_time: 62m
+        exp_samples: [{ labels: '{job="quorate/shop/log"}', value: 1 }]
 
   - interval: 1m
     input_series:

@@ -4,8 +4,11 @@
 groups:
   - name: quorate-availability
     rules:
+      # Service discovery drops the targets of deleted pods, so a cluster is expected for an hour after its last scrape.
       - alert: QuorateAllNodesDown
-        expr: max by (job) (up{job=~"quorate.*"}) == 0 or absent(up{job=~"quorate.*"})
+        expr: >-
+          max by (job) (max_over_time(up{job=~"quorate.*"}[1h])) unless on (job) up{job=~"quorate.*"} == 1
+          or absent_over_time(up{job=~"quorate.*"}[1h])
         for: 1m
         labels: { severity: critical }
         annotations:

@@ -38,8 +38,13 @@ tls:
 adminSecret: ""
 # Further names and IP addresses by which clients reach the cluster, such as that of a load balancer.
 hosts: []
-# Lets only the nodes reach each other's peer port.
-networkPolicy: true
+# Lets only the nodes reach each other's peer port. false: no NetworkPolicy.
+networkPolicy:
+  # The sources that may reach the ports 7400, 7600 and 9092. all: every source, even in a namespace that denies by default.
+  # Or a list as in a NetworkPolicy's "from", such as [{podSelector: {}}] for this namespace. Remember Prometheus.
+  clients: all
+  # Lets the pods reach the nodes and DNS, and nothing else unless another policy allows it.
+  egress: false
 
 # The Service RELEASE, for gRPC, HTTP and Kafka's protocol.
 service:
@@ -48,7 +53,7 @@ service:
 
 # For the Prometheus Operator.
 monitoring:
-  # Makes a PodMonitor.
+  # Makes a PodMonitor, and a PrometheusRule that fires if this cluster has no pods.
   scrape: false
   # The Secret whose key "token" has a token with the right to describe the cluster.
   tokenSecret: ""

@@ -35,7 +35,11 @@ spec:
               elif [ "${WANTED:-$NODES}" -lt {{ $nodes }} ]; then
                 echo "that revision has {{ $nodes }} nodes, but an unfinished upgrade to $WANTED may have removed some; repeat that upgrade."
               else
+                {{- with .Values.stopped }}
+                echo "that revision has stopped={{ toJson . }}, so these nodes would stay down after their next restart; choose another revision, or upgrade."
+                {{- else }}
                 exit 0
+                {{- end }}
               fi
               echo "Nothing has changed. Helm takes no upgrade until you delete its record of this rollback:"
               echo "  kubectl -n {{ .Release.Namespace }} delete secret -l owner=helm,name={{ $name }},status=pending-rollback"

@@ -1,4 +1,5 @@
 {{- $name := .Release.Name }}
+{{- $job := printf "quorate/%s/%s" .Release.Namespace $name }}
 {{- $labels := merge (include "quorate.labels" . | fromYaml) (.Values.monitoring.labels | default dict) }}
 {{- if .Values.monitoring.scrape }}
 apiVersion: monitoring.coreos.com/v1
@@ -15,7 +16,7 @@ spec:
       interval: 15s
       relabelings:
         # Alerts and dashboards know a cluster by a job that begins with "quorate".
-        - {targetLabel: job, replacement: quorate/{{ .Release.Namespace }}/{{ $name }}}
+        - {targetLabel: job, replacement: {{ $job }}}
         - {targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
       {{- if ne .Values.tls.source "none" }}
       scheme: https
@@ -36,4 +37,25 @@ metadata:
   labels: {{ toJson $labels }}
 spec:
   {{- .Files.Get "alerts.yaml" | required "the chart lacks alerts.yaml; copy it from deploy/monitoring" | nindent 2 }}
+{{- end }}
+{{- if .Values.monitoring.scrape }}
+---
+# A pod that is deleted or unscheduled is no target. Only a rule that names this cluster misses it for as long as it is installed.
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ $name }}-absent
+  labels: {{ toJson $labels }}
+spec:
+  groups:
+    - name: quorate-release
+      rules:
+        - alert: QuorateAllNodesDown
+          expr: absent(up{job="{{ $job }}"})
+          # The first pods of a new cluster wait for their volumes and their image.
+          for: 5m
+          labels: {severity: critical, namespace: {{ quote .Release.Namespace }}}
+          annotations:
+            summary: Prometheus finds no pod of the cluster {{ $job }}.
+            runbook_url: docs/guides/monitoring.md#all-nodes-are-down
 {{- end }}

@@ -54,7 +54,8 @@ spec:
     - {name: http, port: 7600}
     - {name: kafka, port: 9092}
 {{- end }}
-{{- if .Values.networkPolicy }}
+{{- if ne (toString .Values.networkPolicy) "false" }}
+{{- $policy := kindIs "map" .Values.networkPolicy | ternary .Values.networkPolicy dict }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -69,9 +70,40 @@ spec:
   policyTypes: [Ingress]
   ingress:
     - ports: [{port: 7400}, {port: 7600}, {port: 9092}]
+      {{- if kindIs "slice" $policy.clients }}
+      from:
+        # The nodes forward requests to each other, and the Jobs are clients.
+        - podSelector:
+            matchLabels:
+              {{- include "quorate.labels" . | nindent 14 }}
+        {{- range $policy.clients }}
+        - {{ toJson . }}
+        {{- end }}
+      {{- end }}
     - ports: [{port: 7500}]
       from:
         - podSelector:
             matchLabels:
               {{- include "quorate.nodeLabels" . | nindent 14 }}
+{{- if $policy.egress }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $name }}-egress
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "quorate.labels" . | nindent 6 }}
+  policyTypes: [Egress]
+  egress:
+    - to:
+        - podSelector:
+            matchLabels:
+              {{- include "quorate.nodeLabels" . | nindent 14 }}
+    # The servers of DNS have other labels and addresses in each distribution.
+    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+{{- end }}
 {{- end }}

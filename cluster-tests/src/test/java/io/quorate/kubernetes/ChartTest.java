@@ -8,17 +8,24 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.Gson;
+import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import io.quorate.kafka.clients.Programs;
 import io.quorate.manual.MonitoringFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -47,6 +54,8 @@ class ChartTest {
             tls.source=none,service.type=LoadBalancer | strangers could read
             tls.source=none,adminSecret=mine          | logins need TLS
             monitoring.scrape=true                    | needs monitoring.tokenSecret
+            networkPolicy.clients=none                | '/networkPolicy/clients'
+            networkPolicy.clients[0].app=shop         | 'app' not allowed
             settings.tls.mode=off                     | tls.mode, which the chart sets itself
             """)
     void wrongValue(String values, String cause) {
@@ -138,6 +147,81 @@ class ChartTest {
                 render(values, "PrometheusRule").get(0).get("spec"));
         assertEquals(
                 List.of("quorate/shop/log"), texts(render(values, "PodMonitor").get(0), "replacement"));
+    }
+
+    @Test
+    @DisplayName("alerts for as long as a scraped release has no pods, although another cluster runs")
+    void vanished(@TempDir Path directory) throws IOException {
+        List<JsonObject> rules = render("monitoring.scrape=true,tls.source=none", "PrometheusRule");
+        assertEquals(1, rules.size());
+        Files.writeString(directory.resolve("rules.yaml"), rules.get(0).get("spec").toString());
+        Path cases = Files.writeString(directory.resolve("cases.yaml"), """
+                rule_files: [rules.yaml]
+                tests:
+                  - interval: 1m
+                    input_series:
+                      - {series: 'up{job="quorate/test/log", instance="log-1"}', values: 1x300}
+                      - {series: 'up{job="quorate/shop/log", instance="log-1"}', values: 1x59 stale}
+                    alert_rule_test: [{alertname: QuorateAllNodesDown, eval_time: 60m, exp_alerts: []}]
+                    promql_expr_test:
+                      - expr: count by (job, namespace) (ALERTS{alertstate="firing", severity="critical"})
+                        eval_time: 300m
+                        exp_samples: [{labels: '{job="quorate/shop/log", namespace="shop"}', value: 1}]
+                """);
+
+        Command.run("promtool test rules '" + cases + "'").succeeded();
+    }
+
+    @Test
+    @DisplayName("refuses a rollback to a revision that has stopped nodes, and allows one to a revision without")
+    void rollback(@TempDir Path directory) throws IOException {
+        Command refused = checkRollbackTo("stopped={1,3}", directory);
+
+        refused.refused("that revision has stopped=[1,3]");
+        refused.refused("status=pending-rollback");
+        checkRollbackTo("nodes=3", directory).succeeded();
+    }
+
+    /** Runs the script of the revision's hook, as its Job does in a cluster of three nodes. */
+    private static Command checkRollbackTo(String values, Path directory) throws IOException {
+        JsonObject job = render(values, "Job").stream()
+                .filter(each -> texts(each, "helm.sh/hook").contains("pre-rollback"))
+                .findFirst()
+                .orElseThrow();
+        String script = all(job, "command").toList().get(0).getAsJsonArray().get(2).getAsString();
+        return Command.run("NODES=3 sh '" + Files.writeString(directory.resolve("check"), script) + "'");
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @DisplayName("opens the ports for clients to all sources, or only to the named ones and its own pods")
+    @CsvSource(delimiter = '|', textBlock = """
+            nodes=3                                              |
+            networkPolicy=true                                   |
+            nodes=3' --set-json 'networkPolicy.clients=[]        | [OWN]
+            networkPolicy.clients[0].ipBlock.cidr=192.0.2.0/24   | [OWN, {ipBlock: {cidr: "192.0.2.0/24"}}]
+            """, quoteCharacter = '`')
+    void clients(String values, @Nullable String sources) {
+        String own = "{podSelector: {matchLabels: {'app.kubernetes.io/name': quorate, 'app.kubernetes.io/instance': log}}}";
+        List<JsonObject> policies = render(values, "NetworkPolicy");
+        JsonArray rules = policies.get(0).getAsJsonObject("spec").getAsJsonArray("ingress");
+
+        assertEquals(1, policies.size());
+        assertEquals(List.of("7400", "7600", "9092"), texts(rules.get(0), "port"));
+        assertEquals(
+                sources == null ? null : JsonParser.parseString(sources.replace("OWN", own)),
+                rules.get(0).getAsJsonObject().get("from"));
+        assertEquals(List.of("node"), texts(rules.get(1), "app.kubernetes.io/component"));
+    }
+
+    @Test
+    @DisplayName("lets nodes and Jobs reach the nodes and DNS on request, and makes no policy if it is switched off")
+    void egress() {
+        JsonObject spec = render("networkPolicy.egress=true", "NetworkPolicy").get(1).getAsJsonObject("spec");
+
+        assertEquals(List.of(), texts(spec.get("podSelector"), "app.kubernetes.io/component"));
+        assertEquals(List.of("node"), texts(spec.get("egress"), "app.kubernetes.io/component"));
+        assertEquals(List.of("53", "53"), texts(spec, "port"));
+        assertEquals(List.of(), render("networkPolicy=false", "NetworkPolicy"));
     }
 
     @Test
