@@ -27,6 +27,7 @@ final class CliUnderTest {
     private Supplier<ByteArrayOutputStream> errors = ByteArrayOutputStream::new;
     private boolean errorsOnTerminal;
     private boolean onTerminal;
+    private boolean typed;
 
     CliUnderTest(Path workingDirectory, Map<String, String> environment) {
         this.workingDirectory = workingDirectory;
@@ -58,6 +59,12 @@ final class CliUnderTest {
         return this;
     }
 
+    /** A person types the command, and gives this answer to a question. */
+    CliUnderTest typed(String answer) {
+        typed = true;
+        return withInput(answer);
+    }
+
     Ran run(String... arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         return run(out, arguments);
@@ -84,7 +91,7 @@ final class CliUnderTest {
                 onTerminal,
                 errorsOnTerminal,
                 false);
-        int exitCode = Main.run(new CliContext(terminal, environment, workingDirectory), arguments);
+        int exitCode = Main.run(new CliContext(typed ? terminal.typed() : terminal, environment, workingDirectory), arguments);
         return new Ran(exitCode, printed(out), err.toString(StandardCharsets.UTF_8));
     }
 

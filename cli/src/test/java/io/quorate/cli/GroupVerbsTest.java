@@ -225,7 +225,9 @@ class GroupVerbsTest {
         assertEquals(5, run("group reset billing orders/0 --to 4").exitCode());
         assertSays("billing\tmanaged\tempty\t0\t", run("group list").out());
         assertEquals("billing\n", run("names GROUP bi").out());
-        assertEquals(new Ran(0, "deleted group billing\n", ""), run("group delete billing"));
+        Ran deleted = run("group delete billing");
+        assertEquals(new Ran(0, "deleted group billing\n", deleted.err()), deleted);
+        assertSays("warning: this deletes the offsets of billing in 1 partition", deleted.err());
 
         assertEquals(4, run("group delete billing").exitCode());
         assertEquals(4, run("group describe billing").exitCode());
@@ -282,7 +284,9 @@ class GroupVerbsTest {
             assertEquals(4, run("group delete-offsets movde former").exitCode());
             assertEquals(OptionalLong.of(2), client.groups().describe("moved").lag());
 
-            assertEquals(new Ran(0, "former/0\t1\n", ""), run("group delete-offsets moved former"));
+            Ran deleted = run("group delete-offsets moved former");
+            assertEquals(new Ran(0, "former/0\t1\n", deleted.err()), deleted);
+            assertSays("skips the 2 waiting records", deleted.err());
 
             assertEquals(OptionalLong.of(0), client.groups().describe("moved").lag());
             assertEquals(

@@ -105,7 +105,8 @@ public final class CliException extends RuntimeException {
             long offset = e.nextOffset().orElse(0);
             return "the records that were printed from offset " + offset + " on may be lost; quorate read "
                     + ShellWords.name(partition, "--from " + offset)
-                    + " reads on from there, and quorate group reset moves a group there";
+                    + " reads on from there, and quorate group reset moves a group there, which then"
+                    + " reads the records from there on again";
         }
         if (!OUTAGES.contains(reason)) {
             return hintFor(reason);

@@ -18,14 +18,18 @@ import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Group;
 import io.quorate.v1.GroupServiceGrpc;
+import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
 import io.quorate.v1.ListGroupsRequest;
 import io.quorate.v1.ListGroupsResponse;
+import io.quorate.v1.ListPartitionSummariesRequest;
+import io.quorate.v1.ListPartitionSummariesResponse;
 import io.quorate.v1.ListUsersRequest;
 import io.quorate.v1.ListUsersResponse;
 import io.quorate.v1.Node;
 import io.quorate.v1.NodeState;
+import io.quorate.v1.PartitionSummary;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.User;
 import java.time.Duration;
@@ -79,6 +83,9 @@ public final class ClusterProbe implements AutoCloseable {
 
     /** A refused request costs the user nothing. */
     private static final long QUOTA_PAUSE_MILLIS = 100;
+
+    /** The most rows that a node puts into one page of summaries. */
+    private static final int LARGEST_PAGE = 1_000;
 
     private final DirectChannels channels;
 
@@ -194,6 +201,24 @@ public final class ClusterProbe implements AutoCloseable {
                 .flatMap(answer -> answer.getGroupsList().stream())
                 .map(ConsumerGroup::getName)
                 .toList();
+    }
+
+    /** The bytes of one copy of a topic's partitions, by partition. One whose size no node has told is left out. */
+    public Map<Integer, Long> sizes(Collection<String> addresses, String topic, Duration patience) {
+        ListPartitionSummariesRequest request = ListPartitionSummariesRequest.newBuilder()
+                .setTopic(topic)
+                .setLimit(LARGEST_PAGE)
+                .build();
+        Map<String, ListPartitionSummariesResponse> answers =
+                askEach(addresses, patience, (stub, result) -> InspectionServiceGrpc.newStub(stub.getChannel())
+                        .withDeadline(stub.getCallOptions().getDeadline())
+                        .listPartitionSummaries(request, result));
+        Map<Integer, Long> sizes = new TreeMap<>();
+        answers.values().stream()
+                .flatMap(answer -> answer.getPartitionsList().stream())
+                .filter(PartitionSummary::hasBytes)
+                .forEach(each -> sizes.merge(each.getPartition(), each.getBytes(), Math::max));
+        return sizes;
     }
 
     /** As {@link #groups}, for users. */

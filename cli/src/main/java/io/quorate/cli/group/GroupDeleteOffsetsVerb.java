@@ -3,11 +3,13 @@ package io.quorate.cli.group;
 
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.ClientVerb;
+import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TableOutput;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.consumer.Checkpoint;
+import io.quorate.client.consumer.GroupPosition;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -26,6 +28,9 @@ final class GroupDeleteOffsetsVerb extends ClientVerb {
     private List<String> topics = List.of();
 
     @Mixin
+    private final Confirmation confirmation = new Confirmation();
+
+    @Mixin
     private final TableOutput output = new TableOutput();
 
     GroupDeleteOffsetsVerb(CliContext context) {
@@ -36,7 +41,9 @@ final class GroupDeleteOffsetsVerb extends ClientVerb {
     public Integer call() {
         List<Checkpoint> before;
         try (QuorateClient client = connectToDestroy()) {
-            before = client.groups().offsets(name, topics.toArray(String[]::new)).stream()
+            List<GroupPosition> positions = client.groups().offsets(name, topics.toArray(String[]::new));
+            confirmation.require(terminal(), GroupPrice.ofDeletion(name, positions));
+            before = positions.stream()
                     .flatMap(position -> position.checkpoint().stream())
                     .toList();
             client.groups().deleteOffsets(name, topics);

@@ -3,6 +3,7 @@ package io.quorate.cli.group;
 
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.ClientVerb;
+import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TableOutput;
@@ -14,11 +15,14 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "delete",
         aliases = "rm",
-        header = "Delete a group without members and its offsets, for good and without confirmation.")
+        header = "Delete a group without members and its offsets, for good.")
 final class GroupDeleteVerb extends ClientVerb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value
     @Parameters(index = "0", paramLabel = "GROUP")
     private String name;
+
+    @Mixin
+    private final Confirmation confirmation = new Confirmation();
 
     @Mixin
     private final TableOutput output = new TableOutput();
@@ -30,6 +34,11 @@ final class GroupDeleteVerb extends ClientVerb {
     @Override
     public Integer call() {
         try (QuorateClient client = connectToDestroy()) {
+            confirmation.require(
+                    terminal(),
+                    GroupPrice.orUncounted(
+                            () -> GroupPrice.ofDeletion(name, client.groups().describe(name).positions()),
+                            "this deletes the offsets of " + name + ", for good"));
             client.groups().delete(name);
         }
         terminal().println(output.isJson() ? Json.write(Json.object("deleted", name)) : "deleted group " + name);

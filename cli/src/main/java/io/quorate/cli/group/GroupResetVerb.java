@@ -4,6 +4,7 @@ package io.quorate.cli.group;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
+import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.data.StartingPoint;
@@ -55,6 +56,9 @@ final class GroupResetVerb extends ClientVerb {
     private boolean dryRun;
 
     @Mixin
+    private final Confirmation confirmation = new Confirmation();
+
+    @Mixin
     private final TableOutput output = new TableOutput();
 
     GroupResetVerb(CliContext context) {
@@ -73,6 +77,11 @@ final class GroupResetVerb extends ClientVerb {
                             .map(target -> resetOf(client, target, common))
                             .toList();
             Map<TopicPartition, Long> before = committed(client.groups());
+            // A group without offsets has none to lose.
+            if (!dryRun && !before.isEmpty()) {
+                confirmation.require(
+                        terminal(), GroupPrice.ofReset(name, before, client.groups().previewReset(name, resets)));
+            }
             print(
                     before,
                     dryRun

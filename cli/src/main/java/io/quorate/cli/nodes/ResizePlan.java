@@ -146,7 +146,7 @@ record ResizePlan(List<Integer> staying, SortedMap<Integer, String> added, List<
                     "NOT_ENOUGH_NODES",
                     "topic \"" + topic.getName() + "\" has " + topic.getReplicationFactor()
                             + " replicas, so the cluster needs as many nodes, not " + count,
-                    "quorate topic alter TOPIC --replicas N lowers their number",
+                    "quorate topic alter TOPIC --replicas N lowers their number, and deletes the other copies",
                     null);
         }
     }

@@ -12,6 +12,8 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 
 /**
  * The input and output of a command. Standard output is buffered: call {@link #flush} when a user may be waiting for
@@ -37,6 +39,7 @@ public final class Terminal {
     private final String command;
     private int columns = Integer.MAX_VALUE;
     private boolean inIsTty;
+    private boolean typed;
     private boolean broken;
     /** Guarded by {@code err}. */
     private boolean showsProgress;
@@ -83,7 +86,35 @@ public final class Terminal {
                 System.getProperty("quorate.command", "quorate"));
         terminal.columns = Integer.getInteger("quorate.columns", Integer.MAX_VALUE);
         terminal.inIsTty = Boolean.getBoolean("quorate.stdin.tty");
+        terminal.typed = terminal.inIsTty && outIsTty && terminal.errIsTty && !mayRunInScript();
         return terminal;
+    }
+
+    /**
+     * A script that was started in a terminal passes its streams on. But a shell gives the terminal to the process group of
+     * the command that was typed, and that is then the script. Without Linux's {@code /proc}, each command may be a script's.
+     */
+    private static boolean mayRunInScript() {
+        try {
+            String stat = Files.readString(Path.of("/proc/self/stat"), StandardCharsets.ISO_8859_1);
+            // Behind the name: state, parent, process group, session, terminal, and the terminal's process group.
+            long foreground =
+                    Long.parseLong(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[5]);
+            return foreground > 0 && foreground != ProcessHandle.current().pid();
+        } catch (IOException notLinux) {
+            return true;
+        }
+    }
+
+    /** Makes this the terminal of a command that a person has typed. */
+    public Terminal typed() {
+        typed = true;
+        return this;
+    }
+
+    /** Whether a person has typed this command and redirected nothing, and so can answer a question. */
+    public boolean isTyped() {
+        return typed;
     }
 
     public InputStream in() {

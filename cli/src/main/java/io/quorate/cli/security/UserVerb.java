@@ -3,6 +3,7 @@ package io.quorate.cli.security;
 
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.Verb;
 import io.quorate.cli.output.Json;
 import io.quorate.client.Credentials;
@@ -22,6 +23,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -253,13 +255,19 @@ public final class UserVerb extends Verb {
         @Parameters(paramLabel = "USER")
         private String user = "";
 
+        @Mixin
+        private final Confirmation confirmation = new Confirmation();
+
         RemoveVerb(CliContext context) {
             super(context);
         }
 
         @Override
         public Integer call() {
-            if (!withdraw(security -> security.deleteUser(user))) {
+            destructible();
+            confirmation.require(
+                    terminal(), List.of("this deletes the user " + user + " with its tokens, rules and quota, for good"));
+            if (!ask(security -> security.deleteUser(user))) {
                 throw notFound("UNKNOWN_USER", "there is no user " + user, "quorate user list shows the users");
             }
             return report("removed user " + user, Json.object("removed", user));

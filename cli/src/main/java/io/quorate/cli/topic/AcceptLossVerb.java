@@ -6,6 +6,7 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
+import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.cli.data.PartitionTarget;
@@ -48,6 +49,9 @@ final class AcceptLossVerb extends ClientVerb {
     private List<Integer> gone = List.of();
 
     @Mixin
+    private final Confirmation confirmation = new Confirmation();
+
+    @Mixin
     private TopicOutput output = new TopicOutput();
 
     AcceptLossVerb(CliContext context) {
@@ -72,6 +76,7 @@ final class AcceptLossVerb extends ClientVerb {
                             null));
             addresses =
                     damaged(cluster, partition).stream().map(probe::addressOf).toList();
+            confirmation.require(terminal(), List.of(price(partition)));
         }
         AcceptLossResponse lost = acceptOnOne(
                 addresses,
@@ -90,6 +95,14 @@ final class AcceptLossVerb extends ClientVerb {
                                         "nextOffset", lost.getNextOffset()))
                                 : sentence(wanted.topic() + "/" + number, lost));
         return ExitCode.OK;
+    }
+
+    /** Only the replica that gives the records up can count them. The reports of the damage say where they are. */
+    private static String price(GroupView partition) {
+        return "this gives up the records of " + partition.name() + " that no replica has intact, for good"
+                + partition.quarantined().entrySet().stream()
+                        .map(damage -> "; node " + damage.getKey() + ": " + damage.getValue())
+                        .collect(Collectors.joining());
     }
 
     private static String sentence(String partition, AcceptLossResponse lost) {

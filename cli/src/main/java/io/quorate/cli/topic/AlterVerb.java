@@ -4,11 +4,16 @@ package io.quorate.cli.topic;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
+import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateClient;
 import io.quorate.node.text.ByteSize;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,6 +44,9 @@ final class AlterVerb extends ClientVerb {
     private SettingOptions settings = new SettingOptions();
 
     @Mixin
+    private final Confirmation confirmation = new Confirmation();
+
+    @Mixin
     private TopicOutput output = new TopicOutput();
 
     AlterVerb(CliContext context) {
@@ -55,8 +63,10 @@ final class AlterVerb extends ClientVerb {
         if (replicas != null && replicas < 1) {
             throw CliException.usage("--replicas " + replicas + " would keep no copy", "name an odd number, such as 3");
         }
+        settings.checkUnits(terminal());
         // Fewer replicas mean that copies are deleted.
         try (QuorateClient client = replicas == null ? connect() : connectToDestroy()) {
+            confirmation.require(terminal(), price(client));
             TopicInfo topic =
                     client.admin().alterTopic(name, partitions, replicas == null ? 0 : replicas, settings.options());
             output.printChange(
@@ -72,5 +82,21 @@ final class AlterVerb extends ClientVerb {
                     topic);
         }
         return ExitCode.OK;
+    }
+
+    private List<String> price(QuorateClient client) {
+        TopicPrice price = new TopicPrice(client, name, timeout());
+        List<String> sentences = new ArrayList<>();
+        price.ofSettings(settings.options(), this::sizes).ifPresent(sentences::add);
+        if (replicas != null) {
+            price.ofReplicas(replicas).ifPresent(sentences::add);
+        }
+        return sentences;
+    }
+
+    private Map<Integer, Long> sizes() {
+        try (ClusterProbe probe = new ClusterProbe(clientConfig())) {
+            return probe.sizes(bootstrap().addresses(), name, timeout().dividedBy(2));
+        }
     }
 }

@@ -53,6 +53,7 @@ final class CreateVerb extends ClientVerb {
         if (partitions < 1) {
             throw CliException.usage("--partitions " + partitions + " is not 1 to 1000", "leave it out for one");
         }
+        settings.checkUnits(terminal());
         try (QuorateClient client = connect()) {
             TopicInfo topic;
             String done = "created topic ";

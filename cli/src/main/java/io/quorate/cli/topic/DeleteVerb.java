@@ -3,6 +3,7 @@ package io.quorate.cli.topic;
 
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.ClientVerb;
+import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.client.QuorateClient;
@@ -13,11 +14,14 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "delete",
         aliases = "rm",
-        header = "Delete a topic and all its records, for good and without confirmation.")
+        header = "Delete a topic and all its records, for good.")
 final class DeleteVerb extends ClientVerb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value
     @Parameters(paramLabel = "TOPIC")
     private String name;
+
+    @Mixin
+    private final Confirmation confirmation = new Confirmation();
 
     @Mixin
     private TopicOutput output = new TopicOutput();
@@ -29,6 +33,8 @@ final class DeleteVerb extends ClientVerb {
     @Override
     public Integer call() {
         try (QuorateClient client = connectToDestroy()) {
+            TopicPrice price = new TopicPrice(client, name, timeout());
+            confirmation.require(terminal(), price.ofDeletion().stream().toList());
             client.admin().deleteTopic(name);
         }
         terminal().println(output.isJson() ? Json.write(Json.object("deleted", name)) : "deleted topic " + name);

@@ -5,6 +5,7 @@ import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.Durations;
 import io.quorate.cli.base.LongSizes;
 import io.quorate.cli.base.Sizes;
+import io.quorate.cli.output.Terminal;
 import io.quorate.client.TopicOptions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,6 +34,16 @@ final class SettingOptions {
         }
     }
 
+    /** A size, and the text from which it was read. */
+    private record WrittenSize(String text, long bytes) {}
+
+    private static final class WrittenSizes implements ITypeConverter<WrittenSize> {
+        @Override
+        public WrittenSize convert(String text) {
+            return new WrittenSize(text.strip(), new LongSizes().convert(text));
+        }
+    }
+
     @Option(
             names = "--max-batch-bytes",
             paramLabel = "SIZE",
@@ -50,9 +61,9 @@ final class SettingOptions {
     @Option(
             names = "--retention-bytes",
             paramLabel = "SIZE",
-            converter = LongSizes.class,
+            converter = WrittenSizes.class,
             description = "Delete the oldest records of a partition, but keep at least this much; 0: never.")
-    private @Nullable Long retentionBytes;
+    private @Nullable WrittenSize retentionBytes;
 
     @Option(
             names = "--set",
@@ -66,11 +77,24 @@ final class SettingOptions {
         return !options().equals(TopicOptions.NONE);
     }
 
+    /** A person who types 10 may mean 10GiB. In a script, a plain number stays a number of bytes. */
+    void checkUnits(Terminal terminal) {
+        if (terminal.isTyped()
+                && retentionBytes != null
+                && retentionBytes.bytes() > 0
+                && retentionBytes.text().matches("[0-9.]+")) {
+            String number = retentionBytes.text();
+            throw CliException.usage(
+                    "--retention-bytes " + number + " has no unit",
+                    "write " + number + "GiB, " + number + "MiB, or " + number + "B for bytes");
+        }
+    }
+
     TopicOptions options() {
         return new TopicOptions(
                 maxBatchBytes == null ? OptionalInt.empty() : OptionalInt.of(maxBatchBytes),
                 Optional.ofNullable(retention),
-                retentionBytes == null ? OptionalLong.empty() : OptionalLong.of(retentionBytes),
+                retentionBytes == null ? OptionalLong.empty() : OptionalLong.of(retentionBytes.bytes()),
                 byName());
     }
 

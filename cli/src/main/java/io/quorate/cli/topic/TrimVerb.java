@@ -4,6 +4,7 @@ package io.quorate.cli.topic;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
+import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.output.Json;
@@ -15,7 +16,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "trim",
-        header = "Delete the records of a partition below an offset, for good and without confirmation.",
+        header = "Delete the records of a partition below an offset, for good.",
         description =
                 "Reads below the offset are refused at once. Disk space is freed one segment of the log at a time.")
 final class TrimVerb extends ClientVerb {
@@ -24,6 +25,9 @@ final class TrimVerb extends ClientVerb {
             paramLabel = "TOPIC[/PARTITION]@OFFSET",
             description = "The first offset to keep, for example orders/3@1200.")
     private String target;
+
+    @Mixin
+    private final Confirmation confirmation = new Confirmation();
 
     @Mixin
     private TopicOutput output = new TopicOutput();
@@ -44,8 +48,10 @@ final class TrimVerb extends ClientVerb {
         TailInfo marks;
         try (QuorateClient client = connectToDestroy()) {
             number = partition.onlyPartition(client);
-            marks = client.admin()
-                    .trim(partition.topic(), number, partition.offset().getAsLong());
+            long offset = partition.offset().getAsLong();
+            TopicPrice price = new TopicPrice(client, partition.topic(), timeout());
+            confirmation.require(terminal(), price.ofTrim(number, offset).stream().toList());
+            marks = client.admin().trim(partition.topic(), number, offset);
         }
         terminal()
                 .println(

@@ -26,8 +26,8 @@ public final class DirectoryAdvice {
 
     /** For nodes of which only some were adopted. While a node is down, they cannot tell which side has the majority. */
     public static final String AFTER_PARTIAL_ADOPTION = "if all nodes were restored from backups, stop the others and"
-            + " run `quorate node adopt DIR` there too; otherwise start the nodes that are down, because an adopted node"
-            + " rejoins once it hears that at least half of the nodes were not adopted";
+            + " run `quorate node adopt DIR` there too, which gives up newer records; otherwise start the nodes that"
+            + " are down, because an adopted node rejoins once it hears that at least half of the nodes were not adopted";
 
     private static final int NAMES_SHOWN = 5;
     private static final String DUMP = "`quorate log dump DIR --group ID --records`";
@@ -85,7 +85,7 @@ public final class DirectoryAdvice {
      */
     public static String afterLostDisk(int node) {
         return "if its own data directory still exists, put that back, but not after `quorate recover`; otherwise "
-                + readmit(String.valueOf(node)) + " makes it a new member";
+                + readmit(String.valueOf(node)) + " makes it a new member, and shuts that directory out for good";
     }
 
     /** For a node with peers whose directory goes on without its journal. */

@@ -110,14 +110,15 @@ public final class Recognition implements Candidacy {
             return "node " + self.value()
                     + " has an older state of its data directory than its peers saw,"
                     + " perhaps from a backup, and may have forgotten what it has acknowledged: " + anew
-                    + "; only if all nodes were restored, `quorate node adopt` takes each directory as it is";
+                    + "; only if all nodes were restored, `quorate node adopt` takes each directory as it is,"
+                    + " and gives up newer records";
         }
         if (!stamps.isAtRest()) {
             return "node " + self.value()
                     + " has a copy of its data directory that was made while it ran, or after it was"
                     + " killed, and may have forgotten what it has acknowledged since: " + anew
                     + "; if there is no newer state of it anywhere, stop it and run `quorate node adopt " + directory
-                    + "`";
+                    + "`, which gives up newer records";
         }
         return "node " + self.value() + " starts on a copy of its data directory and waits to hear from "
                 + missing().stream().map(NodeId::value).toList()

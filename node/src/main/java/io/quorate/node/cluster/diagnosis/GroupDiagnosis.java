@@ -145,7 +145,9 @@ public final class GroupDiagnosis {
                 Cause.NO_MEMBERS,
                 waiting.stream().anyMatch(this::isStuck) ? Severity.OUTAGE : Severity.INFO,
                 "records wait, and the group has no member to read them",
-                "start a member, or remove the group with `quorate group delete " + ShellWords.name(name) + "`");
+                "start a member, which goes on at the group's offsets; only if no application needs the group any more,"
+                        + " `quorate group delete " + ShellWords.name(name) + "` deletes its offsets for good, and a"
+                        + " later member may then skip the waiting records");
     }
 
     private void addUnowned() {
@@ -186,7 +188,7 @@ public final class GroupDiagnosis {
                 Severity.WARNING,
                 "records wait in a topic that no member reads",
                 "start a member for that topic if the group still needs it; otherwise `quorate group delete-offsets "
-                        + ShellWords.name(name) + " TOPIC`");
+                        + ShellWords.name(name) + " TOPIC` deletes its offsets there for good");
     }
 
     private boolean isSubscribed(GroupPartition at) {
@@ -254,7 +256,8 @@ public final class GroupDiagnosis {
                 Cause.OFFSET_BEYOND_END,
                 Severity.OUTAGE,
                 "an offset beyond the end of the log was committed",
-                "`quorate group reset " + ShellWords.name(name) + " TOPIC/PARTITION@OFFSET` corrects it");
+                "`quorate group reset " + ShellWords.name(name) + " TOPIC/PARTITION@OFFSET` corrects it;"
+                        + " the group then skips the records below OFFSET");
     }
 
     private boolean isStuck(GroupPartition at) {

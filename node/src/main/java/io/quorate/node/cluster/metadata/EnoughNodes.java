@@ -62,7 +62,7 @@ final class EnoughNodes {
         String fewer = tooWide.filter(topic -> rest > 0)
                 .map(topic -> ", or keep fewer replicas: `quorate topic alter "
                         + ShellWords.name(topic.name(), "--replicas " + MetadataLimits.largestReplicationFactor(rest))
-                        + "`")
+                        + "` deletes the other copies")
                 .orElse("");
         return Optional.of(refusal(
                 "without node " + node.value() + " there are " + rest + " nodes, but " + why + "; add a node first"

@@ -315,7 +315,7 @@ final class OperatorChanges {
                                     + (topic.isInternal()
                                             ? ""
                                             : "; `quorate topic alter " + ShellWords.name(topic.name(), "--replicas N")
-                                                    + "` changes their number"))
+                                                    + "` changes their number, and a lower one deletes copies"))
                     .with("field", "node_ids"));
         } else if (!reconciler.holders().containsAll(nodes)) {
             List<NodeId> absent = new ArrayList<>(nodes);

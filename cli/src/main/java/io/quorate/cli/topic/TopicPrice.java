@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.topic;
+
+import static io.quorate.cli.base.Confirmation.count;
+
+import io.quorate.client.Admin.TailInfo;
+import io.quorate.client.Admin.TopicInfo;
+import io.quorate.client.AsyncAdmin;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.TopicOptions;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.text.ByteSize;
+import io.quorate.node.text.TimeSpan;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * Says how many records a change of a topic deletes. A partition that does not answer is reported as not counted, and
+ * never prevents the change: a broken topic must remain deletable.
+ */
+final class TopicPrice {
+    private final AsyncAdmin admin;
+    private final TopicInfo topic;
+    private final Duration patience;
+
+    /** @param timeout of the command's requests. Counting waits half as long, because the change is still to come */
+    TopicPrice(QuorateClient client, String topic, Duration timeout) {
+        this.admin = client.asyncAdmin();
+        this.topic = client.admin().describeTopic(topic);
+        this.patience = timeout.dividedBy(2);
+    }
+
+    /** Empty if the topic is known to have no record. */
+    Optional<String> ofDeletion() {
+        Map<Integer, TailInfo> tails = tails();
+        if (records(tails) == 0 && tails.size() == topic.partitions().size()) {
+            return Optional.empty();
+        }
+        return Optional.of("this deletes the topic " + topic.name() + " and its " + count(records(tails), "record") + ", for good"
+                + notCounted(tails.keySet()));
+    }
+
+    /** Empty if the partition has no record below the offset, or does not exist. */
+    Optional<String> ofTrim(int partition, long offset) {
+        if (partition >= topic.partitions().size()) {
+            return Optional.empty();
+        }
+        String name = topic.name() + "/" + partition;
+        TailInfo tail =
+                ask(List.of(partition), each -> admin.tail(topic.name(), each)).get(partition);
+        if (tail == null) {
+            return Optional.of("this deletes all records of " + name + " below offset " + offset
+                    + ", for good; they could not be counted");
+        }
+        long deleted = below(offset, tail);
+        return deleted == 0
+                ? Optional.empty()
+                : Optional.of("this deletes " + count(deleted, "record") + " of " + name + " for good, and keeps "
+                        + count(records(tail) - deleted, "record"));
+    }
+
+    /** Empty unless the topic gets fewer replicas. */
+    Optional<String> ofReplicas(int wanted) {
+        // The cluster rounds up to an odd number.
+        int left = wanted | 1;
+        if (left >= topic.replicationFactor()) {
+            return Optional.empty();
+        }
+        Map<Integer, TailInfo> tails = tails();
+        return Optional.of("this deletes " + (topic.replicationFactor() - left) + " of the "
+                + topic.replicationFactor() + " copies of the " + count(records(tails), "record") + " of "
+                + topic.name() + (left == 1 ? ", so one lost disk then loses records" : "")
+                + notCounted(tails.keySet()));
+    }
+
+    /**
+     * Empty unless a limit of the retention gets stricter. The number is what the limits no longer protect; the cluster
+     * deletes these records one segment at a time.
+     *
+     * @param sizes gets the bytes of each partition that reports them
+     */
+    Optional<String> ofSettings(TopicOptions change, Supplier<Map<Integer, Long>> sizes) {
+        TopicSettings present = new TopicSettings(topic.settings(), Map.of())
+                .with(TopicSetting.RETENTION_MS, topic.retention().toMillis())
+                .with(TopicSetting.RETENTION_BYTES, topic.retentionBytes());
+        TopicSettings next = changed(present, change);
+        long millis = stricter(TopicSetting.RETENTION_MS, present, next);
+        long bytes = stricter(TopicSetting.RETENTION_BYTES, present, next);
+        if (millis == 0 && bytes == 0) {
+            return Optional.empty();
+        }
+        Map<Integer, TailInfo> tails = tails();
+        Map<Integer, Long> deleted = new TreeMap<>();
+        tails.keySet().forEach(partition -> deleted.put(partition, 0L));
+        if (millis > 0) {
+            Instant since = Instant.ofEpochMilli(Math.max(0, System.currentTimeMillis() - millis));
+            Map<Integer, Long> kept = ask(tails.keySet(), each -> admin.findOffset(topic.name(), each, since));
+            raise(deleted, tails, kept, TopicPrice::below);
+        }
+        if (bytes > 0) {
+            // No node knows the offset of a size, so the records count as equally large.
+            raise(deleted, tails, sizes.get(), (size, tail) -> size <= bytes
+                    ? 0
+                    : Math.round(records(tail) * (1 - (double) bytes / size)));
+        }
+        String limits = (millis > 0 ? TimeSpan.format(Duration.ofMillis(millis)) : "")
+                + (millis > 0 && bytes > 0 ? " and " : "")
+                + (bytes > 0 ? ByteSize.format(bytes).replaceFirst("\\d$", "$0B") + " in each partition" : "");
+        long sum = deleted.values().stream().mapToLong(Long::longValue).sum();
+        return Optional.of("a retention of " + limits + " deletes " + (bytes > 0 ? "about " : "")
+                + count(sum, "record") + " of " + topic.name() + " for good, and keeps "
+                + count(records(tails) - sum, "record") + " for now" + notCounted(deleted.keySet()));
+    }
+
+    /** The number of records that one limit deletes in a partition, given what was measured there. */
+    private interface Limit {
+        long deletes(long measured, TailInfo tail);
+    }
+
+    /** Lets the limit count where it deletes more, and drops the partitions that it cannot be applied to. */
+    private static void raise(
+            Map<Integer, Long> deleted, Map<Integer, TailInfo> tails, Map<Integer, Long> measured, Limit limit) {
+        tails.forEach((partition, tail) -> deleted.computeIfPresent(partition, (same, before) -> {
+            Long value = measured.get(partition);
+            return value == null ? null : Math.max(before, limit.deletes(value, tail));
+        }));
+    }
+
+    private static TopicSettings changed(TopicSettings present, TopicOptions change) {
+        Map<String, String> texts = new TreeMap<>(change.settings());
+        texts.keySet().removeIf(name -> !TopicSetting.deletesRecords(name));
+        change.retention().ifPresent(age -> texts.put(TopicSetting.RETENTION_MS.name(), String.valueOf(age.toMillis())));
+        change.retentionBytes().ifPresent(size -> texts.put(TopicSetting.RETENTION_BYTES.name(), String.valueOf(size)));
+        // The cluster refuses an invalid value, and then changes nothing.
+        return TopicSettings.Change.NONE.with(texts) instanceof Result.Ok<TopicSettings.Change> valid
+                ? valid.value().applyTo(present)
+                : present;
+    }
+
+    /** The next value of a limit if it keeps less than the present one; otherwise 0. */
+    private static long stricter(TopicSetting<Long> limit, TopicSettings present, TopicSettings next) {
+        long before = present.isOnlyCompact() ? 0 : present.get(limit);
+        long after = next.isOnlyCompact() ? 0 : next.get(limit);
+        return before == 0 || after < before ? after : 0;
+    }
+
+    private Map<Integer, TailInfo> tails() {
+        return ask(IntStream.range(0, topic.partitions().size()).boxed().toList(), each -> admin.tail(topic.name(), each));
+    }
+
+    /** Asks all partitions at once, and returns the answers that come in time. */
+    private <T> Map<Integer, T> ask(Collection<Integer> partitions, Function<Integer, CompletableFuture<T>> question) {
+        Map<Integer, CompletableFuture<Optional<T>>> pending = new TreeMap<>();
+        for (int partition : partitions) {
+            pending.put(
+                    partition,
+                    question.apply(partition)
+                            .handle((answer, failure) -> Optional.ofNullable(answer))
+                            .completeOnTimeout(Optional.empty(), patience.toNanos(), TimeUnit.NANOSECONDS));
+        }
+        Map<Integer, T> answers = new TreeMap<>();
+        pending.forEach((partition, answer) -> answer.join().ifPresent(value -> answers.put(partition, value)));
+        return answers;
+    }
+
+    private String notCounted(Set<Integer> counted) {
+        int silent = topic.partitions().size() - counted.size();
+        return silent == 0 ? "" : "; it may be many more, since " + count(silent, "partition") + " could not be counted";
+    }
+
+    private static long below(long offset, TailInfo tail) {
+        return Math.max(0, Math.min(offset, tail.highWatermark()) - tail.lowWatermark());
+    }
+
+    private static long records(TailInfo tail) {
+        return tail.highWatermark() - tail.lowWatermark();
+    }
+
+    private static long records(Map<Integer, TailInfo> tails) {
+        return tails.values().stream().mapToLong(TopicPrice::records).sum();
+    }
+}
