@@ -10,6 +10,7 @@ import {explained} from '../ui/health.js';
 import {choices, figures, heading, nodeLink, none, notice, panel, partitionLink, status, tag} from '../ui/parts.js';
 import {empty, loaded, needs} from '../ui/states.js';
 import {paged, table} from '../ui/table.js';
+import {clamp, priceOfOffsets} from './prices.js';
 
 const RESET = 'POST /v1/groups/{group}/reset';
 const PREVIEW_ROWS = 8;
@@ -143,6 +144,7 @@ function reset(group, topics) {
       {name: 'partition', label: 'Partition', placeholder: 'all', pattern: '\\d+', half: true},
       {name: 'to', label: 'To', value: 'start', required: true, pattern: 'start|end|\\d+|\\d{4}-\\d\\d-\\d\\d([ T]\\d\\d:\\d\\d(:\\d\\d)?)?', hint: 'start, end, an offset, or a local time such as 2026-03-01 12:00.'},
     ],
+    destroys: () => true,
     route: RESET,
     request: value => ({group, targets: [target(value)]}),
     command: value => quorate('group reset', [group, [value('topic') || 'TOPIC', value('partition')].filter(Boolean).join('/')], {to: value('to').includes('-') ? (timeOf(value).toJSON() ?? value('to')) : value('to')}),
@@ -160,13 +162,15 @@ function dryRun(before, after) {
   const present = new Map(before.map(each => [each.groupId, each.committed]));
   const rows = after.map(each => {
     const from = present.get(each.groupId);
-    return {...each, from, by: BigInt(each.committed ?? 0) - BigInt(from ?? each.lowWatermark ?? 0)};
+    // Records that are trimmed or not yet written are neither skipped nor repeated.
+    const kept = (offset = '0') => clamp(BigInt(offset), BigInt(each.lowWatermark ?? 0), BigInt(each.highWatermark ?? offset));
+    return {...each, from, by: kept(each.committed) - kept(from)};
   });
   const skipped = rows.reduce((sum, {by}) => (by > 0n ? sum + by : sum), 0n);
   const repeated = rows.reduce((sum, {by}) => (by < 0n ? sum - by : sum), 0n);
   const effects = [skipped > 0n && `skip ${plural(skipped, 'record')}`, repeated > 0n && `read ${plural(repeated, 'record')} again`].filter(Boolean);
   return html`
-    ${notice(skipped > 0n ? 'warn' : 'info', effects.length > 0 ? `The group will ${effects.join(' and ')}.` : 'The group is at these offsets already.')}
+    ${notice(skipped > 0n ? 'warn' : 'info', effects.length > 0 ? `The group will ${effects.join(' and ')}.` : 'The group skips no record, and reads none again.')}
     <div class="panel">
       ${table({
         label: 'Dry run',
@@ -190,6 +194,7 @@ const deleteOffsets = ({name: group, generation}, topics) => actionButton({
   about: 'The group forgets its position in this topic, which then no longer counts for its lag. No member may be reading it.',
   right: {operation: 'delete', group},
   danger: true,
+  preview: value => priceOfOffsets(group, value('topic')),
   confirm: group,
   fields: [{name: 'topic', label: 'Topic', options: topics.map(topic => [topic, topic])}],
   route: 'DELETE /v1/groups/{group}/offsets',
@@ -202,9 +207,10 @@ const deleteOffsets = ({name: group, generation}, topics) => actionButton({
 const remove = ({name: group, generation}) => actionButton({
   label: 'Delete',
   title: `Delete ${group}`,
-  about: 'This deletes the group and its offsets, for good. The group must have no members.',
+  about: 'The group must have no members.',
   right: {operation: 'delete', group},
   danger: true,
+  preview: () => priceOfOffsets(group),
   confirm: group,
   route: 'DELETE /v1/groups/{group}',
   request: () => ({group, generation}),

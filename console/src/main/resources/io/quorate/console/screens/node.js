@@ -131,7 +131,7 @@ function settings(nodeId) {
 const readmit = nodeId => actionButton({
   label: 'Readmit',
   title: `Readmit node ${nodeId}`,
-  about: 'The node joins as a new member, and copies its replicas from the others. It must be running.',
+  about: 'The node joins as a new member, and copies its replicas from the others. It must be running. Its old data directory is shut out for good, with any records that no other node has.',
   right: {operation: 'alter'},
   route: CHANGE,
   request: (_, requestId) => ({readmitNode: {nodeId}, requestId}),

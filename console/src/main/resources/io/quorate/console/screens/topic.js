@@ -4,6 +4,7 @@ import {about, bytes, count, duration, plural} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
 import {query} from '../core/query.js';
 import {go, link} from '../core/router.js';
+import {DURATION, limit, problemOfLimit, SIZE, written} from '../core/units.js';
 import {actionButton} from '../ui/action.js';
 import {explained, health} from '../ui/health.js';
 import {icon} from '../ui/icons.js';
@@ -11,17 +12,33 @@ import {figures, heading, none, panel, tag} from '../ui/parts.js';
 import {loaded} from '../ui/states.js';
 import {table} from '../ui/table.js';
 import {partitionList} from './partition-list.js';
+import {priceOfReplicas, priceOfRetention, priceOfTopic} from './prices.js';
+
+/** The settings that limit what is kept. */
+const LIMITS = new Map([['retention.ms', DURATION], ['retention.bytes', SIZE]]);
 
 /** @type {import('../ui/action.js').Field[]} */
 export const RETENTION_FIELDS = [
-  {name: 'retention.ms', label: 'Keep records for', placeholder: 'ever', hint: 'Such as 12h or 7d.', half: true},
-  {name: 'retention.bytes', label: 'Keep of each partition', placeholder: 'everything', hint: 'Such as 10GiB.', half: true},
+  {name: 'retention.ms', label: 'Keep records for', placeholder: 'ever', hint: 'Such as 12h or 7d.', half: true, check: text => problemOfLimit(DURATION, text.trim())},
+  {name: 'retention.bytes', label: 'Keep of each partition', placeholder: 'everything', hint: 'Such as 10GiB.', half: true, check: text => problemOfLimit(SIZE, text.trim())},
 ];
+
+/** A setting with its unit: 7d. Empty for a limit that is none. @param {string} name @param {string} [stored] */
+function withUnit(name, stored = '0') {
+  const measure = name === 'max.batch.bytes' && stored !== '0' ? SIZE : LIMITS.get(name);
+  return !measure ? stored : stored === '0' ? '' : written(measure, stored);
+}
 
 /** @param {Api['TopicConfig'] | undefined} config */
 export function retention({retentionMs = '0', retentionBytes = '0'} = {}) {
   return [retentionMs !== '0' && duration(retentionMs), retentionBytes !== '0' && bytes(retentionBytes)].filter(Boolean).join(' or ') || 'For ever';
 }
+
+/** @param {string} text */
+const assignments = text => text.split('\n').filter(line => line.trim()).map(/** @returns {[string, string]} */ line => {
+  const [name = '', ...rest] = line.split('=');
+  return [name.trim(), rest.join('=').trim()];
+});
 
 /**
  * The settings that the fields change. A user needs the right to delete only for a change of the retention.
@@ -31,12 +48,31 @@ export function retention({retentionMs = '0', retentionBytes = '0'} = {}) {
  * @returns {[string, string][]}
  */
 export const givenSettings = (value, present) => [
-  ...RETENTION_FIELDS.flatMap(/** @returns {[string, string][]} */ ({name}) => (value(name).trim() === (present[name] ?? '') ? [] : [[name, value(name).trim()]])),
-  ...value('more').split('\n').filter(line => line.trim()).map(/** @returns {[string, string]} */ line => {
-    const [name = '', ...rest] = line.split('=');
-    return [name.trim(), rest.join('=').trim()];
+  ...[...LIMITS].flatMap(/** @returns {[string, string][]} */ ([name, measure]) => {
+    const text = value(name).trim();
+    const amount = limit(measure, text);
+    // The node gets the amount that the preview has counted with, however it was spelled.
+    return text === withUnit(name, present[name]) ? [] : [[name, amount ? written(measure, amount) : text]];
   }),
+  ...assignments(value('more')),
 ];
+
+/**
+ * The limits that keep less after the change; 0 for one that does not. With the policy `compact` alone, no limit applies.
+ *
+ * @param {import('../ui/action.js').Values} value
+ * @param {Record<string, string>} present
+ */
+function stricterLimits(value, present) {
+  const keepsAll = (policy = '') => policy.split(',').every(each => each.trim() === 'compact');
+  const {'cleanup.policy': policy = present['cleanup.policy']} = Object.fromEntries(assignments(value('more')));
+  const [ms = 0n, size = 0n] = [...LIMITS].map(([name, measure]) => {
+    const before = keepsAll(present['cleanup.policy']) ? 0n : BigInt(present[name] ?? 0);
+    const after = keepsAll(policy) ? 0n : (limit(measure, value(name).trim()) ?? 0n);
+    return before === 0n || after < before ? after : 0n;
+  });
+  return ms > 0n || size > 0n ? {ms, bytes: size} : undefined;
+}
 
 /** @param {string} name */
 export function topicScreen(name) {
@@ -83,16 +119,21 @@ const settings = ({settings: own, defaultSettings, settingNotes}) => table({
   key: ([name]) => name,
   columns: [
     {title: 'Name', cell: ([name]) => html`<code>${name}</code>`},
-    {title: 'Value', cell: ([, value]) => html`<code>${value}</code>`},
+    {title: 'Value', cell: ([name, value]) => (LIMITS.has(name) && value === '0' ? 'no limit' : html`<code>${withUnit(name, value)}</code>`)},
     {title: 'Source', cell: ([name]) => (Object.hasOwn(own, name) ? tag('this topic', 'accent') : html`<span class="muted">default</span>`)},
     {title: 'Note', kind: 'wide', cell: ([name]) => settingNotes[name] ?? none},
   ],
 });
 
-/** @param {Api['Topic']} topic */
-function alter({name: topic, partitions, replicationFactor, settings: present}) {
+/** @param {Api['Topic']} described */
+function alter(described) {
+  const {name: topic, partitions, replicationFactor, settings: present} = described;
   /** Only what has changed is sent. @param {string} text @param {number} was */
   const changed = (text, was) => (Number(text) === was ? undefined : Number(text));
+  /** The new number if it is lower, or else 0. The cluster rounds up to an odd one. @param {string} text */
+  const fewer = text => (Number(text) > 0 && (Number(text) | 1) < replicationFactor ? Number(text) | 1 : 0);
+  /** Only the fields check the units. @param {string} text */
+  const check = text => assignments(text).filter(([name]) => LIMITS.has(name)).map(([name]) => `Set ${name} in its field above.`).join(' ');
   return actionButton({
     label: 'Change',
     title: `Change ${topic}`,
@@ -101,9 +142,15 @@ function alter({name: topic, partitions, replicationFactor, settings: present}) 
     fields: [
       {name: 'partitions', label: 'Partitions', value: String(partitions.length), required: true, pattern: '\\d+', hint: 'The number can only grow.', half: true},
       {name: 'replicas', label: 'Replicas', value: String(replicationFactor), required: true, pattern: '\\d+', hint: 'An odd number.', half: true},
-      ...RETENTION_FIELDS.map(field => ({...field, value: present[field.name]})),
-      {name: 'more', label: 'Other settings', type: 'lines', placeholder: 'max.batch.bytes=1MiB', hint: 'One NAME=VALUE in each line. An empty value restores the default.'},
+      ...RETENTION_FIELDS.map(field => ({...field, value: withUnit(field.name, present[field.name])})),
+      {name: 'more', label: 'Other settings', type: 'lines', placeholder: 'max.batch.bytes=1MiB', hint: 'One NAME=VALUE in each line. An empty value restores the default.', check},
     ],
+    destroys: value => fewer(value('replicas')) > 0 || stricterLimits(value, present) !== undefined,
+    preview: value => {
+      const [limits, left] = [stricterLimits(value, present), fewer(value('replicas'))];
+      return Promise.all([limits ? priceOfRetention(described, limits) : nothing, left ? priceOfReplicas(described, left) : nothing]);
+    },
+    confirm: topic,
     route: 'PATCH /v1/topics/{topic}',
     request: value => ({
       topic,
@@ -125,9 +172,9 @@ function alter({name: topic, partitions, replicationFactor, settings: present}) 
 const remove = ({name: topic, partitions}) => actionButton({
   label: 'Delete',
   title: `Delete ${topic}`,
-  about: 'This deletes the topic and all of its records, for good.',
   right: {operation: 'delete', topic},
   danger: true,
+  preview: () => priceOfTopic(topic, partitions.length),
   confirm: topic,
   route: 'DELETE /v1/topics/{topic}',
   request: () => ({topic, groupId: partitions[0]?.groupId}),

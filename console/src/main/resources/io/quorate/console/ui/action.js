@@ -25,6 +25,7 @@ const RETRY_MS = 500;
  * @property {string} [placeholder]
  * @property {string} [hint]
  * @property {string} [pattern]
+ * @property {(text: string) => string} [check] says what is wrong with the text; empty if nothing is
  * @property {boolean} [required]
  * @property {boolean} [half] shares its row with the next field
  */
@@ -39,7 +40,8 @@ const RETRY_MS = 500;
  * @property {import('../core/session.js').Right} [right] without it, the button is disabled
  * @property {(value: Values) => import('../core/session.js').Right | undefined} [rightFor] a right that depends on the fields
  * @property {Field[]} [fields]
- * @property {boolean} [danger]
+ * @property {boolean} [danger] it always destroys something
+ * @property {(value: Values) => boolean} [destroys] for an action that only some values make dangerous. Others need no preview and no name
  * @property {(value: Values) => boolean} [secret] whether a password or token travels
  * @property {string} [confirm] a name that the user must type
  * @property {R} route
@@ -48,7 +50,7 @@ const RETRY_MS = 500;
  * @property {(value: Values) => string} [command] absent if the command line cannot do this
  * @property {string} [curl] stands in for the request's own curl, if that would be too long to show
  * @property {(value: Values) => string} [authorization] a login for this call alone, unless it is empty
- * @property {(value: Values) => Promise<View>} [preview] a dry run, which the user sees before the change
+ * @property {(value: Values) => Promise<View>} [preview] a dry run or the price, which the user sees before the change
  * @property {(answer: AnswerOf<R>, value: Values) => string} [done] returns the sentence that reports the success
  * @property {(answer: AnswerOf<R>) => View} [result] stays in the dialog, such as a token that is shown once
  */
@@ -102,10 +104,19 @@ export function ask(action) {
   draw();
   element()?.showModal();
   /** @type {HTMLElement | null | undefined} */ (element()?.querySelector('input, select, textarea'))?.focus();
+  if (action.danger && action.preview && !action.fields?.some(each => each.required)) {
+    void submit(open);
+  }
 }
 
 /** @param {Open} own @returns {Values} */
 const valuesOf = own => name => own.values.get(name) ?? '';
+
+/** @param {Open} own */
+const isHarmless = own => own.action.destroys?.(valuesOf(own)) === false;
+
+/** @param {Open} own */
+const lacksPreview = own => own.action.preview !== undefined && own.preview === undefined && !isHarmless(own);
 
 /** @param {Refusal} error */
 const mayBeApplied = error => error.status === 0 || ['DEADLINE_EXCEEDED', 'LEADERSHIP_LOST', 'UNAVAILABLE', 'INTERNAL'].includes(error.reason);
@@ -146,10 +157,12 @@ async function submit(own) {
   redraw();
   try {
     const dryRun = action.preview;
-    if (dryRun && own.preview === undefined) {
+    if (dryRun && lacksPreview(own)) {
       const preview = await patiently(own, () => dryRun(value));
       // A field may have changed meanwhile.
       own.preview = own.requestId === requestId ? preview : undefined;
+      draw();
+      /** @type {HTMLElement | null | undefined} */ (element()?.querySelector('[name=confirm]'))?.focus();
       return;
     }
     own.sent = true;
@@ -195,16 +208,20 @@ function form(own) {
   const {action} = own;
   const value = valuesOf(own);
   const lack = lacks(action.rightFor?.(value));
-  const confirmed = action.confirm === undefined || value('confirm') === action.confirm;
-  const ready = confirmed && !lack && !own.sending && own.result === undefined;
+  const valid = !action.fields?.some(({name, check}) => check?.(value(name)));
+  const danger = action.destroys?.(value) ?? action.danger;
+  // The price comes first. Only then is the name asked for, and the command offered.
+  const early = lacksPreview(own);
+  const confirm = early || isHarmless(own) ? undefined : action.confirm;
+  const ready = valid && (confirm === undefined || value('confirm') === confirm) && !lack && !own.sending && own.result === undefined;
   const onSubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
     if (ready) {
       void submit(own);
     }
   };
-  const fields = [...(action.fields ?? []), ...(action.confirm === undefined ? [] : [{name: 'confirm', label: `Type ${action.confirm} to confirm`}])];
-  const label = action.preview && own.preview === undefined ? 'Preview' : action.label;
+  const fields = action.fields ?? [];
+  const label = early ? 'Preview' : action.label;
   return html`
     <form @submit=${onSubmit}>
       <header><h2 id="action-title">${action.title}</h2></header>
@@ -214,12 +231,13 @@ function form(own) {
           ${fields.length > 0 ? html`<fieldset class="fields">${fields.map(each => field(own, each))}</fieldset>` : nothing}
           ${location.protocol === 'http:' && action.secret?.(value) ? notice('warn', 'This page has no TLS, so the secret travels in plain text. The quorate command does this only with TLS.') : nothing}
           ${own.preview ?? nothing}
-          ${commands(own)}`}
+          ${confirm === undefined ? nothing : field(own, {name: 'confirm', label: `Type ${confirm} to confirm`})}
+          ${!valid || (danger && early) ? nothing : commands(own)}`}
         <div role="alert">${lack ? notice('warn', lack) : trouble(own)}</div>
       </div>
       <footer>
         <button type="button" @click=${() => element()?.close()}>${own.result === undefined && !own.sending ? 'Cancel' : 'Close'}</button>
-        ${own.result === undefined ? html`<button class="primary ${action.danger ? 'danger' : ''}" aria-disabled=${!ready}>${own.sending ? 'Working…' : label}</button>` : nothing}
+        ${own.result === undefined ? html`<button class="primary ${danger && !early ? 'danger' : ''}" aria-disabled=${!ready}>${own.sending ? 'Working…' : label}</button>` : nothing}
       </footer>
     </form>`;
 }
@@ -244,10 +262,14 @@ function failed(own, error) {
 }
 
 /** @param {Open} own @param {Field} field */
-function field(own, {name, label, type = 'text', options, placeholder, hint, pattern, required = false, half}) {
+function field(own, {name, label, type = 'text', options, placeholder, hint, pattern, check, required = false, half}) {
   const value = valuesOf(own)(name);
+  const problem = check?.(value);
   const change = (/** @type {FieldEvent} */ {target}) => {
     own.values.set(name, type === 'checkbox' ? (target.checked ? 'on' : '') : target.value);
+    if (name !== 'confirm' && own.action.preview) {
+      own.values.delete('confirm');
+    }
     Object.assign(own, {error: undefined}, name === 'confirm' ? {} : {preview: undefined, requestId: newRequestId()});
     redraw();
   };
@@ -255,10 +277,11 @@ function field(own, {name, label, type = 'text', options, placeholder, hint, pat
   const control = options
     ? html`<select name=${name} @change=${change}>${options.map(([each, word]) => html`<option .value=${verbatim(each)} ?selected=${each === value}>${word}</option>`)}</select>`
     : type === 'lines'
-      ? html`<textarea name=${name} rows="4" spellcheck="false" placeholder=${placeholder ?? nothing} ?required=${required} .defaultValue=${start} @input=${change}></textarea>`
+      ? html`<textarea name=${name} rows="4" spellcheck="false" placeholder=${placeholder ?? nothing} aria-invalid=${Boolean(problem)} ?required=${required} .defaultValue=${start} @input=${change}></textarea>`
       : html`<input name=${name} type=${type} spellcheck="false" autocapitalize="off" autocomplete=${type === 'password' ? 'new-password' : 'off'}
-          placeholder=${placeholder ?? nothing} pattern=${pattern ?? nothing} ?required=${required} ?checked=${value === 'on'} .defaultValue=${start} @input=${change} />`;
-  return html`<label class="field ${type} ${half ? 'half' : ''}"><span>${label}</span>${control}${hint ? html`<small>${hint}</small>` : nothing}</label>`;
+          placeholder=${placeholder ?? nothing} pattern=${pattern ?? nothing} aria-invalid=${Boolean(problem)} ?required=${required} ?checked=${value === 'on'} .defaultValue=${start} @input=${change} />`;
+  const note = problem || hint ? html`<small class=${problem ? 'problem' : nothing} aria-live="polite">${problem || hint}</small>` : nothing;
+  return html`<label class="field ${type} ${half ? 'half' : ''}"><span>${label}</span>${control}${note}</label>`;
 }
 
 /** @param {Open} own */

@@ -1,6 +1,7 @@
 // The cluster's own diagnosis, as every screen shows it: health, findings and their remedies.
 import {capital, nodeList, plural, sentence, words} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
+import {commandsToCopy} from '../core/remedies.js';
 import {link} from '../core/router.js';
 import {icon} from './icons.js';
 import {command, status} from './parts.js';
@@ -68,8 +69,7 @@ export const withCode = text => text.split('`').map((part, at) => (at % 2 === 1 
 
 /** @param {string} text */
 function remedy(text) {
-  const commands = text.split('`').filter((part, at) => at % 2 === 1 && part.startsWith('quorate '));
-  return html`<div class="remedy">${icon('arrow')}<div><p>${withCode(sentence(text))}</p>${commands.map(command)}</div></div>`;
+  return html`<div class="remedy">${icon('arrow')}<div><p>${withCode(sentence(text))}</p>${commandsToCopy(text).map(command)}</div></div>`;
 }
 
 /** @param {Api['Finding'][]} all */
