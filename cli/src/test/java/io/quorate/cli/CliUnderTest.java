@@ -91,7 +91,8 @@ final class CliUnderTest {
                 onTerminal,
                 errorsOnTerminal,
                 false);
-        int exitCode = Main.run(new CliContext(typed ? terminal.typed() : terminal, environment, workingDirectory), arguments);
+        int exitCode =
+                Main.run(new CliContext(typed ? terminal.typed() : terminal, environment, workingDirectory), arguments);
         return new Ran(exitCode, printed(out), err.toString(StandardCharsets.UTF_8));
     }
 

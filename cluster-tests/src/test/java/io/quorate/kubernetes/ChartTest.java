@@ -154,7 +154,8 @@ class ChartTest {
     void vanished(@TempDir Path directory) throws IOException {
         List<JsonObject> rules = render("monitoring.scrape=true,tls.source=none", "PrometheusRule");
         assertEquals(1, rules.size());
-        Files.writeString(directory.resolve("rules.yaml"), rules.get(0).get("spec").toString());
+        Files.writeString(
+                directory.resolve("rules.yaml"), rules.get(0).get("spec").toString());
         Path cases = Files.writeString(directory.resolve("cases.yaml"), """
                 rule_files: [rules.yaml]
                 tests:
@@ -188,7 +189,8 @@ class ChartTest {
                 .filter(each -> texts(each, "helm.sh/hook").contains("pre-rollback"))
                 .findFirst()
                 .orElseThrow();
-        String script = all(job, "command").toList().get(0).getAsJsonArray().get(2).getAsString();
+        String script =
+                all(job, "command").toList().get(0).getAsJsonArray().get(2).getAsString();
         return Command.run("NODES=3 sh '" + Files.writeString(directory.resolve("check"), script) + "'");
     }
 
@@ -201,7 +203,8 @@ class ChartTest {
             networkPolicy.clients[0].ipBlock.cidr=192.0.2.0/24   | [OWN, {ipBlock: {cidr: "192.0.2.0/24"}}]
             """, quoteCharacter = '`')
     void clients(String values, @Nullable String sources) {
-        String own = "{podSelector: {matchLabels: {'app.kubernetes.io/name': quorate, 'app.kubernetes.io/instance': log}}}";
+        String own =
+                "{podSelector: {matchLabels: {'app.kubernetes.io/name': quorate, 'app.kubernetes.io/instance': log}}}";
         List<JsonObject> policies = render(values, "NetworkPolicy");
         JsonArray rules = policies.get(0).getAsJsonObject("spec").getAsJsonArray("ingress");
 
@@ -216,7 +219,8 @@ class ChartTest {
     @Test
     @DisplayName("lets nodes and Jobs reach the nodes and DNS on request, and makes no policy if it is switched off")
     void egress() {
-        JsonObject spec = render("networkPolicy.egress=true", "NetworkPolicy").get(1).getAsJsonObject("spec");
+        JsonObject spec =
+                render("networkPolicy.egress=true", "NetworkPolicy").get(1).getAsJsonObject("spec");
 
         assertEquals(List.of(), texts(spec.get("podSelector"), "app.kubernetes.io/component"));
         assertEquals(List.of("node"), texts(spec.get("egress"), "app.kubernetes.io/component"));

@@ -12,10 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(
-        name = "delete",
-        aliases = "rm",
-        header = "Delete a group without members and its offsets, for good.")
+@Command(name = "delete", aliases = "rm", header = "Delete a group without members and its offsets, for good.")
 final class GroupDeleteVerb extends ClientVerb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value
     @Parameters(index = "0", paramLabel = "GROUP")
@@ -37,7 +34,8 @@ final class GroupDeleteVerb extends ClientVerb {
             confirmation.require(
                     terminal(),
                     GroupPrice.orUncounted(
-                            () -> GroupPrice.ofDeletion(name, client.groups().describe(name).positions()),
+                            () -> GroupPrice.ofDeletion(
+                                    name, client.groups().describe(name).positions()),
                             "this deletes the offsets of " + name + ", for good"));
             client.groups().delete(name);
         }

@@ -32,7 +32,8 @@ final class GroupPrice {
         long skipped = 0;
         long repeated = 0;
         for (GroupPosition at : after) {
-            long step = kept(at.commit().orElseThrow().offset(), at) - kept(before.getOrDefault(at.partition(), 0L), at);
+            long step =
+                    kept(at.commit().orElseThrow().offset(), at) - kept(before.getOrDefault(at.partition(), 0L), at);
             skipped += Math.max(0, step);
             repeated += Math.max(0, -step);
         }

@@ -80,7 +80,8 @@ final class GroupResetVerb extends ClientVerb {
             // A group without offsets has none to lose.
             if (!dryRun && !before.isEmpty()) {
                 confirmation.require(
-                        terminal(), GroupPrice.ofReset(name, before, client.groups().previewReset(name, resets)));
+                        terminal(),
+                        GroupPrice.ofReset(name, before, client.groups().previewReset(name, resets)));
             }
             print(
                     before,

@@ -266,7 +266,8 @@ public final class UserVerb extends Verb {
         public Integer call() {
             destructible();
             confirmation.require(
-                    terminal(), List.of("this deletes the user " + user + " with its tokens, rules and quota, for good"));
+                    terminal(),
+                    List.of("this deletes the user " + user + " with its tokens, rules and quota, for good"));
             if (!ask(security -> security.deleteUser(user))) {
                 throw notFound("UNKNOWN_USER", "there is no user " + user, "quorate user list shows the users");
             }

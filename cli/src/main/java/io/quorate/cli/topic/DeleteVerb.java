@@ -11,10 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(
-        name = "delete",
-        aliases = "rm",
-        header = "Delete a topic and all its records, for good.")
+@Command(name = "delete", aliases = "rm", header = "Delete a topic and all its records, for good.")
 final class DeleteVerb extends ClientVerb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value
     @Parameters(paramLabel = "TOPIC")

@@ -49,8 +49,8 @@ final class TopicPrice {
         if (records(tails) == 0 && tails.size() == topic.partitions().size()) {
             return Optional.empty();
         }
-        return Optional.of("this deletes the topic " + topic.name() + " and its " + count(records(tails), "record") + ", for good"
-                + notCounted(tails.keySet()));
+        return Optional.of("this deletes the topic " + topic.name() + " and its " + count(records(tails), "record")
+                + ", for good" + notCounted(tails.keySet()));
     }
 
     /** Empty if the partition has no record below the offset, or does not exist. */
@@ -112,9 +112,11 @@ final class TopicPrice {
         }
         if (bytes > 0) {
             // No node knows the offset of a size, so the records count as equally large.
-            raise(deleted, tails, sizes.get(), (size, tail) -> size <= bytes
-                    ? 0
-                    : Math.round(records(tail) * (1 - (double) bytes / size)));
+            raise(
+                    deleted,
+                    tails,
+                    sizes.get(),
+                    (size, tail) -> size <= bytes ? 0 : Math.round(records(tail) * (1 - (double) bytes / size)));
         }
         String limits = (millis > 0 ? TimeSpan.format(Duration.ofMillis(millis)) : "")
                 + (millis > 0 && bytes > 0 ? " and " : "")
@@ -142,7 +144,8 @@ final class TopicPrice {
     private static TopicSettings changed(TopicSettings present, TopicOptions change) {
         Map<String, String> texts = new TreeMap<>(change.settings());
         texts.keySet().removeIf(name -> !TopicSetting.deletesRecords(name));
-        change.retention().ifPresent(age -> texts.put(TopicSetting.RETENTION_MS.name(), String.valueOf(age.toMillis())));
+        change.retention()
+                .ifPresent(age -> texts.put(TopicSetting.RETENTION_MS.name(), String.valueOf(age.toMillis())));
         change.retentionBytes().ifPresent(size -> texts.put(TopicSetting.RETENTION_BYTES.name(), String.valueOf(size)));
         // The cluster refuses an invalid value, and then changes nothing.
         return TopicSettings.Change.NONE.with(texts) instanceof Result.Ok<TopicSettings.Change> valid
@@ -158,7 +161,8 @@ final class TopicPrice {
     }
 
     private Map<Integer, TailInfo> tails() {
-        return ask(IntStream.range(0, topic.partitions().size()).boxed().toList(), each -> admin.tail(topic.name(), each));
+        return ask(
+                IntStream.range(0, topic.partitions().size()).boxed().toList(), each -> admin.tail(topic.name(), each));
     }
 
     /** Asks all partitions at once, and returns the answers that come in time. */
@@ -178,7 +182,9 @@ final class TopicPrice {
 
     private String notCounted(Set<Integer> counted) {
         int silent = topic.partitions().size() - counted.size();
-        return silent == 0 ? "" : "; it may be many more, since " + count(silent, "partition") + " could not be counted";
+        return silent == 0
+                ? ""
+                : "; it may be many more, since " + count(silent, "partition") + " could not be counted";
     }
 
     private static long below(long offset, TailInfo tail) {

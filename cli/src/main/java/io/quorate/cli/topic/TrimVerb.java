@@ -50,7 +50,8 @@ final class TrimVerb extends ClientVerb {
             number = partition.onlyPartition(client);
             long offset = partition.offset().getAsLong();
             TopicPrice price = new TopicPrice(client, partition.topic(), timeout());
-            confirmation.require(terminal(), price.ofTrim(number, offset).stream().toList());
+            confirmation.require(
+                    terminal(), price.ofTrim(number, offset).stream().toList());
             marks = client.admin().trim(partition.topic(), number, offset);
         }
         terminal()

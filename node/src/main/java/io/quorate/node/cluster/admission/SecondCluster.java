@@ -39,7 +39,8 @@ public record SecondCluster(NodeId self, Path directory, List<NodeId> outsiders,
                 + " belong to a cluster with the same id that knows it with another disk; "
                 + DirectoryAdvice.startAnew(node, path) + "; only if their cluster was given up, stop them, "
                 + (lasts
-                        ? "stop node " + node + " and run `quorate node adopt " + path + "`, which gives up their records"
+                        ? "stop node " + node + " and run `quorate node adopt " + path
+                                + "`, which gives up their records"
                         : "then restart node " + node);
     }
 }

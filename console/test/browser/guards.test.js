@@ -1,0 +1,153 @@
+// Tries the guards of the console's actions, as the table of guards lists them.
+import assert from 'node:assert/strict';
+import {after, before, describe} from 'node:test';
+import {setTimeout as pause} from 'node:timers/promises';
+import {startCluster} from '../../tools/cluster.js';
+import {rows} from '../guards.js';
+import {assertAccessible, inBrowser, press, see, table} from './browser.js';
+import {QUICK_START} from './fixtures.js';
+
+const RECORDS = 10;
+
+let cluster;
+let topics = 0;
+
+before(async () => {
+  cluster = await startCluster([...QUICK_START, '--set', 'raft.election_timeout_ticks=75']);
+  await cluster.call('POST /v1/users', {user: 'ann'});
+});
+
+after(() => cluster?.stop());
+
+/** Makes the topic and the group of a trial, and waits until the summaries know the records. */
+async function fixture(trial, settings = {}) {
+  const name = `t${++topics}`;
+  const spared = trial.includes('%-compact');
+  const topic = spared ? `${name}-compact` : name;
+  await cluster.call('POST /v1/topics', {topic, partitions: 1, settings: spared ? {'cleanup.policy': 'compact', 'retention.ms': '1'} : settings});
+  const records = Array.from({length: RECORDS}, () => ({value: 'x'.repeat(10 << 10)}));
+  await cluster.call(`POST /v1/topics/${topic}/partitions/0/records`, {records});
+  await cluster.call(`POST /v1/groups/${name}/offsets`, {offsets: [{topic, partition: 0, offset: 4}]});
+  const isKnown = ({partitions: [log]}) => log?.highWatermark === String(RECORDS) && Number(log.bytes) > RECORDS * (10 << 10);
+  while (!isKnown(await cluster.call(`GET /v1/summaries/partitions?topic=${topic}`))) {
+    await pause(50);
+  }
+  return name;
+}
+
+const isChange = request => request.method() !== 'GET' && !request.postData()?.includes('"dryRun":true');
+
+/** Opens the dialog of a trial, and fills it. `changes` collects the requests that change something. */
+async function begin(page, trial, name) {
+  const [screen, button, ...fields] = trial.replaceAll('%', name).split(' > ');
+  const changes = [];
+  await page.route('**/v1/**', route => {
+    if (isChange(route.request())) {
+      changes.push(route.request().url());
+    }
+    return route.continue();
+  });
+  await page.goto(`${cluster.addressOfNode(1)}#/${screen}`);
+  await press(page, button);
+  const dialog = page.getByRole('dialog');
+  for (const [, label, text] of fields.map(field => /(.*?)=(.*)/.exec(field))) {
+    await dialog.getByRole('textbox', {name: new RegExp(`^${label}`)}).fill(text);
+  }
+  return {dialog, changes, hasFields: fields.length > 0, submit: dialog.locator('button.primary')};
+}
+
+/** Presses the button although it is off, as Enter does. */
+async function assertBlocked({submit, changes}) {
+  await submit.and(submit.page().locator('[aria-disabled=true]')).click({force: true});
+  await submit.page().evaluate(() => fetch('../v1/whoami'));
+  assert.deepEqual(changes, []);
+}
+
+async function carryOut({dialog, submit, changes}) {
+  await submit.click();
+  await dialog.waitFor({state: 'detached'});
+  assert.equal(changes.length, 1);
+}
+
+async function seePrice({dialog, hasFields, changes}, words) {
+  if (hasFields) {
+    await dialog.getByRole('button', {name: 'Preview'}).waitFor();
+    assert.equal(await dialog.locator('.command').count(), 0);
+    await press(dialog, 'Preview');
+  }
+  await see(dialog, words);
+  await dialog.locator('.command').waitFor();
+  assert.deepEqual(changes, []);
+}
+
+const GUARDS = {
+  async price(open, words) {
+    await seePrice(open, words);
+    await assertBlocked(open);
+    const [, name] = /Type (.+) to confirm/.exec(await open.dialog.innerText());
+    await open.dialog.getByLabel(`Type ${name} to confirm`).fill(name);
+    await carryOut(open);
+  },
+  async preview(open, words) {
+    await seePrice(open, words);
+    await carryOut(open);
+  },
+  async name(open, words) {
+    await assertBlocked(open);
+    await open.dialog.getByLabel(`Type ${words} to confirm`).fill(words);
+    await open.submit.click({trial: true});
+  },
+  async unit(open, words) {
+    await see(open.dialog, words);
+    await assertBlocked(open);
+    assert.equal(await open.dialog.locator('.command').count(), 0);
+  },
+};
+
+describe('an action that can destroy something has its guard', () => {
+  for (const {guard, trial, words} of rows('action').filter(row => row.trial)) {
+    inBrowser(`${guard}: ${trial}`, async page => {
+      const name = trial.includes('%') ? await fixture(trial) : '';
+
+      await GUARDS[guard](await begin(page, trial, name), words);
+    });
+  }
+});
+
+describe('the retention of a topic', () => {
+  inBrowser('is shown with its unit, and gets longer without a question', async page => {
+    const name = await fixture('', {'retention.ms': '604800000'});
+    const open = await begin(page, 'topics/% > Change', name);
+    const field = open.dialog.getByLabel('Keep records for');
+    assert.equal(await field.inputValue(), '7d');
+
+    await field.fill('2 weeks');
+    await carryOut(open);
+
+    await see(table(page, 'Settings'), '14d');
+  });
+
+  inBrowser('is priced anew after an edit, and can be changed although the records cannot be counted', async page => {
+    const name = await fixture('');
+    const open = await begin(page, 'topics/% > Change > Keep records for=30d', name);
+    await seePrice(open, 'deletes 0 records');
+    await open.dialog.getByLabel(`Type ${name} to confirm`).fill(name);
+    await assertAccessible(page);
+    await page.route('**/offset?*', route => route.abort());
+
+    await open.dialog.getByLabel('Keep records for').fill('30m');
+
+    await GUARDS.price(open, 'It may be many more, since 1 partition could not be counted.');
+  });
+});
+
+describe('the diagnosis of a group without members', () => {
+  inBrowser('says what deleting it costs, and has no command to copy', async page => {
+    await page.goto(`${cluster.addressOfNode(1)}#/groups/${await fixture('')}`);
+
+    await see(page.locator('.remedy'), 'quorate group delete');
+
+    assert.equal(await page.locator('.remedy .command').count(), 0);
+    await see(page.locator('.remedy'), 'deletes its offsets for good');
+  });
+});
