@@ -325,7 +325,19 @@ class ProduceTest {
     }
 
     @Test
-    @DisplayName("a retry whose offset is forgotten is called a duplicate")
+    @DisplayName("other records under used sequences are refused, and the true retry still gets its offset")
+    void reusedSequence() {
+        MemoryRecords first = numbered(1, 0, 0, "a0", "a1", "a2");
+        produce(client, topic, first);
+
+        assertRefused(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, "for another batch", numbered(1, 0, 0, "b0"));
+        assertRefused(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, "from sequence 3", numbered(1, 0, 0, "b0", "b1", "b2"));
+        assertEquals(0, produce(client, topic, first).baseOffset());
+        assertEquals(List.of("a0", "a1", "a2"), stored(cluster, topic));
+    }
+
+    @Test
+    @DisplayName("a retry whose offset is forgotten cannot be compared, and is refused as Kafka refuses it")
     void oldDuplicate() {
         for (int sequence = 0; sequence <= ProducerTable.MAX_RANGES_PER_PRODUCER; sequence++) {
             client.send(request(topic, numbered(1, 0, sequence, "a"), plain("between")), Produces.BY_NAME);
@@ -333,7 +345,7 @@ class ProduceTest {
         IntStream.rangeClosed(0, ProducerTable.MAX_RANGES_PER_PRODUCER).forEach(sequence -> results(client));
 
         assertEquals(
-                List.of(Errors.DUPLICATE_SEQUENCE_NUMBER, Errors.NONE),
+                List.of(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, Errors.NONE),
                 errorsOf(numbered(1, 0, 0, "a"), numbered(1, 0, 1, "a")));
     }
 

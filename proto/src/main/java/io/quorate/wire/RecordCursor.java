@@ -121,10 +121,34 @@ public final class RecordCursor {
             at += length;
             length = lengthAt(at);
             at = afterVarint(at);
-            headers.add(new RecordHeader(name, Arrays.copyOfRange(array, at, at + length)));
-            at += length;
+            headers.add(new RecordHeader(name, Arrays.copyOfRange(array, at, at + Math.max(0, length))));
+            at += Math.max(0, length);
         }
         return headers;
+    }
+
+    /** Whether the current records of both cursors have the same key, value and headers. */
+    public boolean hasSameContent(RecordCursor other) {
+        boolean same = hasSameBytes(keyAt, keyLength, other, other.keyAt, other.keyLength)
+                && hasSameBytes(valueAt, valueLength, other, other.valueAt, other.valueLength)
+                && headerCount == other.headerCount;
+        int at = headersAt;
+        int otherAt = other.headersAt;
+        for (int field = 0; same && field < 2 * headerCount; field++) {
+            int length = lengthAt(at);
+            int otherLength = other.lengthAt(otherAt);
+            at = afterVarint(at);
+            otherAt = other.afterVarint(otherAt);
+            same = hasSameBytes(at, length, other, otherAt, otherLength);
+            at += Math.max(0, length);
+            otherAt += Math.max(0, length);
+        }
+        return same;
+    }
+
+    private boolean hasSameBytes(int at, int length, RecordCursor other, int otherAt, int otherLength) {
+        return length == otherLength
+                && (length <= 0 || Arrays.equals(array, at, at + length, other.array, otherAt, otherAt + length));
     }
 
     private void readAttributes() throws InvalidBatchException {
@@ -219,14 +243,14 @@ public final class RecordCursor {
         throw invalid("its " + what + " is a varint of more than " + maxBytes + " bytes");
     }
 
-    /** Reads a length that {@link #skipHeaders} has already checked. */
+    /** Reads a length that {@link #skipHeaders} has already checked; -1 for null. */
     private int lengthAt(int at) {
         int value = 0;
         int shift = 0;
         for (int i = at; ; i++) {
             value |= (array[i] & 0x7f) << shift;
             if (array[i] >= 0) {
-                return version2 ? (int) Math.max(0, Varint.unzigzag(value)) : value;
+                return version2 ? (int) Varint.unzigzag(value) : value;
             }
             shift += 7;
         }

@@ -254,7 +254,8 @@ final class ProduceLane implements AppendSession.Outlet {
         BatchHeader header = batch.header();
         long expected = Long.parseLong(refusal.metadata().getOrDefault("expected_sequence", "0"));
         if (header.widenedNear(expected).baseSequence() + header.recordCount() <= expected) {
-            fail(new ProduceFailure(Errors.DUPLICATE_SEQUENCE_NUMBER, refusal.message()));
+            // Clients count DUPLICATE_SEQUENCE_NUMBER as a success, but nothing shows that these records are stored.
+            fail(new ProduceFailure(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, refusal.message()));
         } else if (awaited != null && awaited.explainsGapBefore(header)) {
             fail(awaited.failure());
         } else {

@@ -9,7 +9,9 @@ import io.quorate.raft.log.EntryId;
 import io.quorate.wire.BatchHeader;
 import java.util.ArrayDeque;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,7 +56,7 @@ final class AppendQueue {
         Refusal refusal;
         /** Whether the refusal rests on this leader's log, and so is void if the leadership is lost. */
         boolean conflict;
-        /** True while a conflict waits for a majority to confirm the leadership. */
+        /** True while a conflict waits for a majority to confirm the leadership, or a retry for its comparison. */
         boolean unconfirmed;
         /** The header of the proposed batch; null for a duplicate or a refusal. */
         final @Nullable BatchHeader proposed;
@@ -184,6 +186,19 @@ final class AppendQueue {
         }
     }
 
+    /**
+     * Adds a batch that is a duplicate if it has the records of its original. It keeps its memory until it is answered.
+     *
+     * @return takes the refusal, or nothing if the batch is a duplicate
+     */
+    Consumer<Optional<Refusal>> addRetry(Sender sender, AppendListener listener, int sizeBytes, long baseOffset) {
+        Waiting append =
+                new Waiting(sender, listener, OVERHEAD_BYTES + sizeBytes, lastIndex(), baseOffset, true, null, null);
+        append.unconfirmed = true;
+        add(append);
+        return refusal -> settle(append, refusal.orElse(null));
+    }
+
     /** Refuses when the sender's earlier appends have been answered. */
     void addRefusal(Sender sender, AppendListener listener, Refusal refusal) {
         if (sender.unanswered == 0) {
@@ -222,9 +237,9 @@ final class AppendQueue {
         };
     }
 
-    private void settle(Waiting conflict, Refusal answer) {
-        conflict.refusal = answer;
-        conflict.unconfirmed = false;
+    private void settle(Waiting append, @Nullable Refusal answer) {
+        append.refusal = answer;
+        append.unconfirmed = false;
         completeUpTo(appliedIndex, ledGeneration);
     }
 

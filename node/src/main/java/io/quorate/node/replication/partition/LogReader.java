@@ -287,7 +287,7 @@ final class LogReader implements ReadSession {
         }
         long first = Math.max(1, core.tailStart());
         if (first <= applied && core.tailEntry(first).baseOffset() <= startOffset) {
-            nextIndex = lastIndexNotAbove(startOffset, first, applied);
+            nextIndex = lastIndexNotAbove(core, startOffset, first, applied);
             resume();
             return;
         }
@@ -301,7 +301,7 @@ final class LogReader implements ReadSession {
     }
 
     /** Finds the entry in memory that holds {@code offset}: the last one whose base offset is not above it. */
-    private long lastIndexNotAbove(long offset, long first, long last) {
+    static long lastIndexNotAbove(RaftCore core, long offset, long first, long last) {
         long low = first;
         long high = last;
         while (low < high) {

@@ -27,6 +27,7 @@ import io.quorate.wire.InvalidBatchException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 
 /**
  * Decides on each append to a partition: proposes it, answers it as a duplicate, holds it during a change of leader, or
@@ -43,6 +44,7 @@ final class PartitionAppends {
     private final Replica replica;
     private final PartitionStateMachine machine;
     private final AppendQueue queue;
+    private final RetryCheck retries;
     private final HeldAppends held = new HeldAppends();
 
     private TopicSettings settings;
@@ -71,6 +73,7 @@ final class PartitionAppends {
         this.replica = partition.replica();
         this.machine = partition.machine();
         this.queue = new AppendQueue(machine.producers(), budget);
+        this.retries = new RetryCheck(partition);
         configure(settings);
     }
 
@@ -212,7 +215,7 @@ final class PartitionAppends {
         } else if (verdict instanceof ProducerVerdict.Duplicate duplicate) {
             // A conflict leaves its sequence free. So the batch in the log is this one only if it met this condition.
             if (allows(expectedNextOffset, duplicate.baseOffset())) {
-                queue.addDuplicate(sender, listener, header, duplicate.baseOffset(), generation);
+                answerRetry(generation, sender, batch, header, duplicate.baseOffset(), listener);
             } else if (allows(expectedNextOffset, endOffset)) {
                 queue.addRefusal(sender, listener, PartitionRefusals.outOfSequence(header, queue.nextSequence(header)));
             } else {
@@ -221,6 +224,28 @@ final class PartitionAppends {
         } else {
             queue.addRefusal(sender, listener, refusalFor(verdict, header));
         }
+    }
+
+    private void answerRetry(
+            long generation,
+            AppendQueue.Sender sender,
+            Payload batch,
+            BatchHeader header,
+            long baseOffset,
+            AppendListener listener) {
+        if (retries.isOriginalAt(baseOffset, batch)) {
+            queue.addDuplicate(sender, listener, header, baseOffset, generation);
+            return;
+        }
+        Refusal reused = PartitionRefusals.reusedSequence(header, baseOffset, queue.nextSequence(header));
+        Consumer<Optional<Refusal>> settle = queue.addRetry(sender, listener, batch.size(), baseOffset);
+        retries.compare(
+                batch,
+                baseOffset,
+                header.recordCount(),
+                found -> found.ifOkOrElse(
+                        same -> settle.accept(same ? Optional.empty() : Optional.of(reused)),
+                        failure -> settle.accept(Optional.of(failure))));
     }
 
     private BatchHeader verify(Payload batch) throws InvalidBatchException {
@@ -326,6 +351,7 @@ final class PartitionAppends {
     /** Answers the applied appends. A new leader that is now ready also takes the held ones. */
     void onApplied(long appliedIndex, long ledTerm) {
         queue.completeUpTo(appliedIndex, ledTerm);
+        retries.step();
         if (!held.isEmpty() && replica.isReadyLeader() && !isBetweenLeaders()) {
             held.release();
         }
@@ -333,6 +359,7 @@ final class PartitionAppends {
 
     /** Refuses the proposed appends, because their outcome is now unknown. */
     void abandon(Refusal leadershipLost) {
+        retries.abandon();
         queue.abandon(leadershipLost);
     }
 

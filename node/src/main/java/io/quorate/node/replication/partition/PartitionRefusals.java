@@ -289,6 +289,15 @@ public final class PartitionRefusals {
                 .with("expected_sequence", expected);
     }
 
+    static Refusal reusedSequence(BatchHeader header, long storedAt, long expected) {
+        return Refusal.of(
+                        Reason.OUT_OF_SEQUENCE,
+                        "producer " + Long.toUnsignedString(header.producerId()) + " has used sequence "
+                                + header.baseSequence() + " for another batch, at offset " + storedAt
+                                + "; repeat that batch unchanged, and send new records from sequence " + expected)
+                .with("expected_sequence", expected);
+    }
+
     static Refusal unknownProducer(GroupName group, BatchHeader header, boolean mayBeForgotten) {
         return Refusal.of(
                         Reason.UNKNOWN_PRODUCER,

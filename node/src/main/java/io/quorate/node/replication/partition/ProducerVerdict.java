@@ -8,10 +8,10 @@ public sealed interface ProducerVerdict {
         static final New INSTANCE = new New();
     }
 
-    /** The whole batch is already in the log, starting at {@code baseOffset}. */
+    /** All sequences of the batch are in the log, from {@code baseOffset} on. {@link RetryCheck} compares the records. */
     record Duplicate(long baseOffset) implements ProducerVerdict {}
 
-    /** The batch is already in the log, but its offset is forgotten. The next sequence is {@code expected}. */
+    /** The sequences are in the log, but their offset is forgotten. The next sequence is {@code expected}. */
     record DuplicateTooOld(long expected) implements ProducerVerdict {}
 
     /** The batch is neither the next one nor a duplicate. The next sequence is {@code expected}. */

@@ -29,8 +29,8 @@ import org.eclipse.jetty.http.HttpStatus;
  * Appends with an Idempotency-Key. The hash of the key is the id of a producer that writes only this batch. Producers
  * are part of the replicated log, so every later leader recognises the key, until the partition forgets the producer.
  *
- * <p>The partition compares only ids and sequences. It would acknowledge other records under a used key without storing
- * them. So the records of a duplicate are read back and compared. HTTP loop only.
+ * <p>A leader of an older release compares only ids and sequences. It would acknowledge other records under a used key
+ * without storing them. So the records of a duplicate are read back and compared. HTTP loop only.
  */
 public final class KeyedAppend implements ResumingRead.Sink {
     public static final String HEADER = "Idempotency-Key";

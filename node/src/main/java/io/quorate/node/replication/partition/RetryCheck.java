@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.partition;
+
+import io.quorate.logstore.LogStore;
+import io.quorate.logstore.StorageException;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.replication.disk.ReadTurns;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.raft.RaftCore;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.CodecUnavailableException;
+import io.quorate.wire.InvalidBatchException;
+import io.quorate.wire.RecordBatch;
+import io.quorate.wire.RecordCursor;
+import java.util.ArrayDeque;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares a batch with the one that has its sequences in the log. A client may give a sequence to other records after
+ * a lost answer, as KafkaJS does. To call those a duplicate would acknowledge records that are not stored.
+ *
+ * <p>Timestamps and encoding do not count, since some clients encode each attempt anew. A trimmed original cannot be
+ * compared, so its retry is believed. Event loop only; the read thread reads and decodes, one batch at a time.
+ */
+final class RetryCheck {
+    private record Retry(Payload batch, long baseOffset, int count, Consumer<Result<Boolean>> answer) {}
+
+    private final Executor readExecutor;
+    private final ReadTurns readTurns;
+    private final PartitionReplica partition;
+    private final Replica replica;
+    private final Runnable step = this::step;
+    private final ArrayDeque<Retry> waiting = new ArrayDeque<>(0);
+    private boolean comparing;
+
+    RetryCheck(PartitionReplica partition) {
+        this.partition = partition;
+        this.replica = partition.replica();
+        this.readExecutor = replica.context().readExecutor();
+        this.readTurns = replica.context().readTurns();
+    }
+
+    /** Whether the batch is surely the one at this offset. That is the usual case, and needs no other thread. */
+    boolean isOriginalAt(long baseOffset, Payload batch) {
+        LogEntry original = inMemory(baseOffset);
+        return original != null
+                && original.baseOffset() == baseOffset
+                && original.payload().equals(batch);
+    }
+
+    /** Answers whether one batch of the log has these records at this offset. */
+    void compare(Payload batch, long baseOffset, int count, Consumer<Result<Boolean>> answer) {
+        waiting.add(new Retry(batch, baseOffset, count, answer));
+        step();
+    }
+
+    /** Drops the comparisons that have not begun. */
+    void abandon() {
+        readTurns.forget(step);
+        waiting.clear();
+    }
+
+    /** Goes on as far as the originals are applied. Until then they could be cut from the log while they are read. */
+    void step() {
+        while (!comparing
+                && !waiting.isEmpty()
+                && waiting.element().baseOffset() < partition.machine().nextOffset()) {
+            Retry retry = waiting.element();
+            if (retry.baseOffset() + retry.count() <= partition.lowWatermark()) {
+                waiting.remove().answer().accept(new Result.Ok<>(true));
+            } else if (replica.isBeingReplaced()) {
+                waiting.remove().answer().accept(new Result.Refused<>(PartitionRefusals.catchingUp(partition.name())));
+            } else if (readTurns.begin(step)) {
+                begin(waiting.remove());
+            } else {
+                return;
+            }
+        }
+    }
+
+    private void begin(Retry retry) {
+        comparing = true;
+        long kept = Math.max(retry.baseOffset(), partition.lowWatermark());
+        LogEntry recent = inMemory(kept);
+        Function<LogStore, LogEntry> original = log -> recent != null ? recent : read(log, kept);
+        replica.access()
+                .offload(
+                        readExecutor,
+                        log -> compare(retry, original.apply(log)),
+                        same -> end(retry, same),
+                        fault -> onFailed(retry, fault));
+    }
+
+    private @Nullable LogEntry inMemory(long offset) {
+        RaftCore core = replica.core();
+        long first = Math.max(1, core.tailStart());
+        return first <= core.lastIndex() && core.tailEntry(first).baseOffset() <= offset
+                ? core.tailEntry(LogReader.lastIndexNotAbove(core, offset, first, core.lastIndex()))
+                : null;
+    }
+
+    /** Runs on the read thread. That thread also deletes segments, so the entry cannot vanish before it is read. */
+    private static LogEntry read(LogStore log, long offset) {
+        long index = log.indexOfOffset(offset);
+        return log.read(index, index, 0).get(0);
+    }
+
+    /** Runs on the read thread, where an exception would fail the replica. */
+    private static Result<Boolean> compare(Retry retry, LogEntry original) {
+        long skipped = retry.baseOffset() - original.baseOffset();
+        if (skipped < 0 || skipped + retry.count() > original.recordCount()) {
+            return new Result.Ok<>(false);
+        }
+        try {
+            return new Result.Ok<>((skipped == 0 && original.payload().equals(retry.batch()))
+                    || haveSameRecords(cursorOf(retry.batch()), cursorOf(original.payload()), skipped));
+        } catch (InvalidBatchException malformed) {
+            return new Result.Ok<>(false);
+        } catch (CodecUnavailableException missing) {
+            return new Result.Refused<>(Refusal.of(
+                    Refusal.Reason.REPLICA_FAILED,
+                    "this node cannot decompress a retry to compare it with its original: " + missing.getMessage()));
+        }
+    }
+
+    private static RecordCursor cursorOf(Payload batch) throws InvalidBatchException {
+        return RecordBatch.of(batch.array(), batch.arrayOffset(), batch.size()).cursor();
+    }
+
+    private static boolean haveSameRecords(RecordCursor sent, RecordCursor stored, long skipped)
+            throws InvalidBatchException {
+        for (long i = 0; i < skipped; i++) {
+            stored.next();
+        }
+        while (sent.next()) {
+            if (!stored.next() || !sent.hasSameContent(stored)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void onFailed(Retry retry, StorageException fault) {
+        end(retry, new Result.Refused<>(PartitionRefusals.ofReadFault(partition.name(), fault)));
+        replica.health().onReadFailed(fault);
+    }
+
+    private void end(Retry retry, Result<Boolean> same) {
+        comparing = false;
+        readTurns.end();
+        retry.answer().accept(same);
+        step();
+    }
+}

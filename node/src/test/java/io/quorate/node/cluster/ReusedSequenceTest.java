@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static io.quorate.node.cluster.VirtualCluster.batch;
+import static io.quorate.node.cluster.VirtualCluster.send;
+import static io.quorate.node.cluster.VirtualCluster.target;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchCompressor;
+import io.quorate.wire.Compression;
+import io.quorate.wire.RecordBatchBuilder;
+import io.quorate.wire.RecordHeader;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+@DisplayName("A batch whose sequences the partition has taken before")
+class ReusedSequenceTest {
+    private static final long PRODUCER = 7;
+    private static final String LONG = "c".repeat(2_000);
+    private static final Payload ORIGINAL = batch(PRODUCER, 0, 0, "a", "", LONG);
+
+    /** Where the leader has the original when the second batch arrives. */
+    enum Place {
+        UNCOMMITTED,
+        MEMORY,
+        DISK
+    }
+
+    private final VirtualCluster cluster = VirtualCluster.started(3);
+    private final TopicPartition orders = cluster.topic("orders");
+
+    private AppendTarget withOriginalIn(Place place) {
+        cluster.append(orders, batch(0, 0, 0, "first"));
+        if (place == Place.UNCOMMITTED) {
+            AppendTarget target = target(cluster.leader(orders), orders);
+            send(target, ORIGINAL);
+            return target;
+        }
+        cluster.append(orders, ORIGINAL);
+        for (int i = 0; place == Place.DISK && i < 20; i++) {
+            cluster.append(orders, batch(0, 0, 0, "x".repeat(50_000)));
+        }
+        return target(cluster.leader(orders), orders);
+    }
+
+    private Map<String, VirtualCluster.Append> answers(AppendTarget target, Map<String, Payload> batches) {
+        Map<String, VirtualCluster.Append> answers = new LinkedHashMap<>();
+        batches.forEach((name, batch) -> answers.put(name, send(target, batch)));
+        cluster.await("answers", () -> answers.values().stream().allMatch(VirtualCluster.Append::isAnswered));
+        return answers;
+    }
+
+    private static Payload second(byte[] key, byte[] value, List<RecordHeader> headers) {
+        RecordBatchBuilder batch = RecordBatchBuilder.version2(0, BatchCompressor.NONE);
+        batch.append(1, key, value, headers);
+        return Payload.wrap(batch.build(PRODUCER, 0, 1));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @EnumSource
+    @DisplayName("is refused if its records differ from the stored ones")
+    void otherRecords(Place place) {
+        byte[] empty = {};
+        Map<String, Payload> batches = Map.of(
+                "fewer", batch(PRODUCER, 0, 0, "b"),
+                "as many", batch(PRODUCER, 0, 0, "a", "", "d"),
+                "from the middle", batch(PRODUCER, 0, 1, "a"),
+                "an empty key", second(empty, empty, List.of()),
+                "no value", second(null, null, List.of()),
+                "a header", second(null, empty, List.of(new RecordHeader("h", empty))));
+
+        answers(withOriginalIn(place), batches).forEach((name, answer) -> {
+            assertNotNull(answer.refusal, name);
+            assertEquals(Reason.OUT_OF_SEQUENCE, answer.refusal.reason(), name);
+            assertEquals("3", answer.refusal.metadata().get("expected_sequence"), name);
+        });
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @EnumSource
+    @DisplayName("is a duplicate if it has the stored records, whatever its timestamps, version and codec")
+    void sameRecords(Place place) {
+        RecordBatchBuilder encodedAnew = RecordBatchBuilder.version2(0, new BatchCompressor(Compression.GZIP));
+        List.of("a", "", LONG).forEach(value -> encodedAnew.append(5, null, value.getBytes(UTF_8)));
+        Map<String, Payload> batches = Map.of(
+                "the same bytes", ORIGINAL,
+                "encoded anew", Payload.wrap(encodedAnew.build(PRODUCER, 0, 0)),
+                "a part", batch(PRODUCER, 0, 1, ""));
+
+        answers(withOriginalIn(place), batches).forEach((name, answer) -> {
+            assertTrue(answer.duplicate, name + ": " + answer);
+            assertEquals(name.equals("a part") ? 2 : 1, answer.baseOffset, name);
+        });
+    }
+
+    @Test
+    @DisplayName("is answered before the next batch of its session, although the comparison reads the disk")
+    void inOrder() {
+        AppendTarget target = withOriginalIn(Place.DISK);
+        VirtualCluster.Append retry = send(target, ORIGINAL);
+        VirtualCluster.Append next = send(target, batch(PRODUCER, 0, 3, "next"));
+        retry.then(() -> assertFalse(next.isAnswered()));
+
+        assertFalse(retry.isAnswered());
+        cluster.await("answers", next::isAnswered);
+        assertTrue(retry.duplicate);
+    }
+
+    @Test
+    @DisplayName("gets its first offset if the original has been trimmed")
+    void trimmed() {
+        withOriginalIn(Place.DISK);
+        cluster.trim(orders, 20).value();
+
+        VirtualCluster.Append retry = cluster.append(orders, ORIGINAL);
+
+        assertTrue(retry.duplicate, retry::toString);
+        assertEquals(1, retry.baseOffset);
+    }
+}
