@@ -2,6 +2,7 @@
 package io.quorate.client;
 
 import io.quorate.client.internal.net.Durations;
+import io.quorate.wire.RecordHeader;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,16 @@ public record LogRecord(Optional<byte[]> key, byte @Nullable [] value, List<Head
         public Header {
             Objects.requireNonNull(name, "name");
             Objects.requireNonNull(value, "value");
+        }
+
+        /** A header whose value is null, as Kafka's clients can write it. Its {@link #value} is empty. */
+        public static Header withoutValue(String name) {
+            return new Header(name, RecordHeader.withoutValue(name).value());
+        }
+
+        /** False if the value is null, which differs from an empty one. */
+        public boolean hasValue() {
+            return new RecordHeader(name, value).hasValue();
         }
     }
 

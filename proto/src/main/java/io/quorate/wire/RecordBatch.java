@@ -37,8 +37,11 @@ public final class RecordBatch {
     /** No batch is smaller than this, and no header is larger. */
     public static final int MIN_BYTES = BatchHeader.BYTES + MIN_RECORD_BYTES;
 
-    /** Maximum number of headers in one record. */
+    /** Maximum number of headers in a record of Quorate's own writers, and in any record of version 1. */
     public static final int MAX_HEADERS = 1_000;
+
+    /** Kafka's clients have no such limit. Readers need one, since a header of two bytes takes a hundred in memory. */
+    public static final int MAX_READABLE_HEADERS = 100_000;
 
     /** A guess of how much records expand, for codecs that do not declare it. */
     private static final long USUAL_RATIO = 8;

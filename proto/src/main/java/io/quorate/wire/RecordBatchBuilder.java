@@ -141,7 +141,7 @@ public final class RecordBatchBuilder {
         at = Varint.write(array, at, stored(names.length));
         for (int i = 0; i < names.length; i++) {
             at = writeWithLength(names[i], at);
-            at = writeWithLength(headers.get(i).value(), at);
+            at = writeWithLength(valueOf(headers.get(i)), at);
         }
         size = at;
         baseTimestamp = count == 0 ? timestamp : baseTimestamp;
@@ -244,6 +244,11 @@ public final class RecordBatchBuilder {
                         maxTimestamp,
                         version)
                 .write(array);
+    }
+
+    /** Null and empty have the same size. */
+    private byte @Nullable [] valueOf(RecordHeader header) {
+        return header.hasValue() || version == BatchHeader.VERSION ? header.value() : null;
     }
 
     private static byte[][] encodeNames(List<RecordHeader> headers) {

@@ -104,10 +104,7 @@ public final class RecordCursor {
         return Math.max(0, valueLength);
     }
 
-    /**
-     * Copies of the current record's headers. Names that are not UTF-8 have replacement characters. A null value is
-     * empty.
-     */
+    /** Copies of the current record's headers. Names that are not UTF-8 have replacement characters. */
     public List<RecordHeader> headers() {
         if (headerCount == 0) {
             return List.of();
@@ -121,7 +118,10 @@ public final class RecordCursor {
             at += length;
             length = lengthAt(at);
             at = afterVarint(at);
-            headers.add(new RecordHeader(name, Arrays.copyOfRange(array, at, at + Math.max(0, length))));
+            headers.add(
+                    length < 0
+                            ? RecordHeader.withoutValue(name)
+                            : new RecordHeader(name, Arrays.copyOfRange(array, at, at + length)));
             at += Math.max(0, length);
         }
         return headers;
@@ -185,8 +185,9 @@ public final class RecordCursor {
 
     private void skipHeaders() throws InvalidBatchException {
         long count = readNumber("header count");
-        if (count < 0 || count > RecordBatch.MAX_HEADERS) {
-            throw invalid("it has " + count + " headers, " + RecordBatch.MAX_HEADERS + " are allowed");
+        int allowed = version2 ? RecordBatch.MAX_READABLE_HEADERS : RecordBatch.MAX_HEADERS;
+        if (count < 0 || count > allowed) {
+            throw invalid("it has " + count + " headers, " + allowed + " are allowed");
         }
         headerCount = (int) count;
         headersAt = position;

@@ -10,8 +10,22 @@ import java.util.Objects;
  * @param value any bytes
  */
 public record RecordHeader(String name, byte[] value) {
+    /** This very array stands for null, since a released record gains no component. */
+    private static final byte[] NO_VALUE = new byte[0];
+
     public RecordHeader {
         Objects.requireNonNull(name, "name");
         Objects.requireNonNull(value, "value");
+    }
+
+    /** A header whose value is null. Its {@link #value} is empty, and a batch of version 1 stores it so. */
+    public static RecordHeader withoutValue(String name) {
+        return new RecordHeader(name, NO_VALUE);
+    }
+
+    /** False if the value is null. */
+    @SuppressWarnings("ReferenceEquality")
+    public boolean hasValue() {
+        return value != NO_VALUE;
     }
 }

@@ -48,7 +48,7 @@ public final class Version1Pieces {
     /**
      * Returns the next piece, or null after the last one.
      *
-     * @throws InvalidBatchException if a record is malformed
+     * @throws InvalidBatchException if a record is malformed, or has too many headers for version 1
      */
     public @Nullable Piece next() throws InvalidBatchException {
         if (!leftOver && !nextRecord()) {
@@ -75,9 +75,17 @@ public final class Version1Pieces {
         return false;
     }
 
-    private boolean addIfRoom(RecordBatchBuilder piece) {
+    private boolean addIfRoom(RecordBatchBuilder piece) throws InvalidBatchException {
         byte[] key = cursor.hasKey() ? cursor.key() : null;
         List<RecordHeader> headers = cursor.headers();
+        if (headers.size() > RecordBatch.MAX_HEADERS) {
+            if (piece.recordCount() > 0) {
+                return false;
+            }
+            throw new InvalidBatchException("record " + cursor.index() + " has " + headers.size()
+                    + " headers, and a reader that knows only version 1 takes " + RecordBatch.MAX_HEADERS
+                    + "; upgrade the reader");
+        }
         if (!cursor.hasValue() && headers.size() < RecordBatch.MAX_HEADERS) {
             headers = new ArrayList<>(headers);
             headers.add(new RecordHeader(NULL_HEADER, new byte[0]));

@@ -76,7 +76,7 @@ class HostileVersion2Test {
             value has -2 bytes        | 0c 00 00 00 01 03 00
             value has 2147483647      | 14 00 00 00 01 fe ff ff ff 0f 00
             -1 headers                | 0c 00 00 00 01 01 01
-            1001 headers              | 0e 00 00 00 01 01 d2 0f
+            100001 headers            | 10 00 00 00 01 01 c2 9a 0c
             header name has -1 bytes  | 10 00 00 00 01 01 02 01 00
             header value has -2 bytes | 10 00 00 00 01 01 02 00 03
             follow the last record    | 0c 00 00 00 01 01 00 00

@@ -149,7 +149,7 @@ public final class PartitionReader implements Reader {
             }
             feed.close();
             throw error(
-                    Kind.CORRUPT_REPLICA,
+                    missing.gap() instanceof Gap.Undecodable ? Kind.CORRUPT_BATCH : Kind.CORRUPT_REPLICA,
                     missing.gap(),
                     (missing.gap() instanceof Gap.Undecodable ? ". The replica is not damaged" : "")
                             + ". Nothing was skipped; a new read can begin behind them, at offset "

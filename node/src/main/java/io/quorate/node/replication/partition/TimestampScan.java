@@ -6,6 +6,7 @@ import io.quorate.node.api.RecordSearch.Match;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchHeader;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * One step of a {@link RecordSearch}: it looks at every record of a few entries. The highest timestamp in a batch's
  * header is of no use for that, because no server has checked it, and some of Kafka's clients leave it at -1.
+ *
+ * <p>Only records that cannot be decoded are judged by their header. If one of them may match, the search ends at the
+ * first of them. The reader then gets them all, or is told that it cannot.
  */
 final class TimestampScan {
     /** A step ends after this many decompressed bytes, so that other reads get their turn on the thread. */
@@ -69,21 +73,38 @@ final class TimestampScan {
 
     private void scanRecords(LogEntry entry) {
         Payload stored = entry.payload();
+        long unseen = entry.baseOffset();
         try {
             RecordBatch batch = RecordBatch.of(stored.array(), stored.arrayOffset(), stored.size());
             decodedBytes += batch.uncompressedBytes();
             for (RecordCursor record = batch.cursor(); record.next(); ) {
                 boolean hasNone = record.timestamp() == 0 && batch.header().baseTimestamp() == NONE;
-                long millis = hasNone ? NONE : record.timestamp();
                 long offset = entry.baseOffset() + record.index();
-                maxRecordMillis = Math.max(maxRecordMillis, millis);
-                if (!search.byAppendTime() && offset >= lowWatermark) {
-                    offer(entry, offset, millis);
-                }
+                note(entry, offset, hasNone ? NONE : record.timestamp());
+                unseen = offset + 1;
             }
         } catch (InvalidBatchException malformed) {
-            // The rest of the batch has no timestamps that anybody could read. Finding that out may have taken long.
+            if (unseen < entry.nextOffset()) {
+                note(entry, Math.min(Math.max(unseen, lowWatermark), entry.nextOffset() - 1), latestClaimed(entry));
+            }
+            // Finding that out may have taken long.
             decodedBytes = MAX_DECODED_BYTES;
+        }
+    }
+
+    /** The time of the append stands in for a header that lacks its highest timestamp. */
+    private static long latestClaimed(LogEntry entry) {
+        BatchHeader header =
+                BatchHeader.read(entry.payload().array(), entry.payload().arrayOffset());
+        return Math.max(
+                header.baseTimestamp(),
+                header.maxTimestamp() == NONE ? entry.timestampMillis() : header.maxTimestamp());
+    }
+
+    private void note(LogEntry entry, long offset, long millis) {
+        maxRecordMillis = Math.max(maxRecordMillis, millis);
+        if (!search.byAppendTime() && offset >= lowWatermark) {
+            offer(entry, offset, millis);
         }
     }
 

@@ -154,7 +154,8 @@ final class BatchDecoder {
         for (RecordHeader header : cursor.headers()) {
             record.addHeaders(PlainHeader.newBuilder()
                     .setName(header.name())
-                    .setValue(UnsafeByteOperations.unsafeWrap(header.value())));
+                    .setValue(UnsafeByteOperations.unsafeWrap(header.value()))
+                    .setNoValue(!header.hasValue()));
         }
         return record.build();
     }
@@ -192,7 +193,10 @@ final class BatchDecoder {
 
         /** Adds the record and returns true, if it fits. */
         boolean offer(ReadRecord record) {
-            boolean fits = take(record.getSerializedSize(), 1 + record.getHeadersCount());
+            // The first record always fits. If its objects are many, the read must be charged for them.
+            int surplus = Math.max(0, record.getHeadersCount() - RecordBatch.MAX_HEADERS);
+            boolean fits =
+                    take(record.getSerializedSize() + surplus * OBJECT_BYTES, 1 + record.getHeadersCount() - surplus);
             if (fits) {
                 response.addRecords(record);
                 nextOffset = record.getOffset() + 1;

@@ -83,7 +83,7 @@ final class PlainBatch {
             throw new InvalidRequestException(
                     "headers", "at most " + RecordBatch.MAX_HEADERS + " in a record, were " + record.getHeadersCount());
         }
-        needsVersion2 |= record.getNoValue();
+        needsVersion2 |= record.getNoValue() || hasNullHeader(record);
         count++;
         int leastBytes = BatchHeader.BYTES + count * RecordBatch.MIN_RECORD_BYTES;
         if (leastBytes > maxBatchBytes) {
@@ -94,6 +94,10 @@ final class PlainBatch {
                     .with("limit_bytes", maxBatchBytes)
                     .with("size_bytes", leastBytes));
         }
+    }
+
+    private static boolean hasNullHeader(PlainRecord record) {
+        return record.getHeadersCount() > 0 && record.getHeadersList().stream().anyMatch(PlainHeader::getNoValue);
     }
 
     private void checkProducer() throws InvalidRequestException {
@@ -116,7 +120,14 @@ final class PlainBatch {
         }
         List<RecordHeader> headers = new ArrayList<>(record.getHeadersCount());
         for (PlainHeader header : record.getHeadersList()) {
-            headers.add(new RecordHeader(header.getName(), header.getValue().toByteArray()));
+            if (header.getNoValue() && !header.getValue().isEmpty()) {
+                throw new InvalidRequestException("no_value", "the header has a `value`; set only one of them");
+            }
+            headers.add(
+                    header.getNoValue()
+                            ? RecordHeader.withoutValue(header.getName())
+                            : new RecordHeader(
+                                    header.getName(), header.getValue().toByteArray()));
         }
         batch.append(
                 record.hasTimestampMs() ? Requests.number("timestamp_ms", record.getTimestampMs()) : nowMillis,
