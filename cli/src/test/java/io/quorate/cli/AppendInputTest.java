@@ -106,6 +106,39 @@ class AppendInputTest {
     }
 
     @Test
+    @DisplayName("--input wide copies a topic whole, also text that looks like an escape, base64 or a tombstone")
+    void wide() {
+        run("", "topic create shown --partitions 2");
+        run("", "topic create parsed --partitions 2");
+        List<String> texts = List.of(
+                "",
+                "-",
+                "(no value)",
+                "base64:/w==",
+                "a\tb\r\n",
+                "\\u000a \\u005c \\\n \\u003d \\u0062",
+                "h=\"v\" ",
+                "😀");
+        byte[] binary = {0, -1, '\n'};
+        try (QuorateClient client = QuorateClient.connect("quorate://" + server.clientAddress());
+                Producer producer = client.producer("shown", ProducerConfig.DEFAULT)) {
+            producer.send(LogRecord.tombstone(binary).withHeader("h", binary)).join();
+            producer.send(LogRecord.of(binary)).join();
+            for (String text : texts) {
+                byte[] bytes = text.getBytes(UTF_8);
+                producer.send(LogRecord.of(bytes, bytes).withHeader(text, bytes).withHeader("last", bytes))
+                        .join();
+            }
+        }
+
+        Ran ran = run(run("", "read shown -o wide --by timestamp").out(), "append parsed --input wide");
+
+        assertEquals(0, ran.exitCode(), ran::toString);
+        assertEquals(texts.size() + 2, contents("shown").lines().count());
+        assertEquals(contents("shown"), contents("parsed"));
+    }
+
+    @Test
     @DisplayName("--repartition puts a copied record where a producer puts its key")
     void repartition() {
         run("", "topic create fewer --partitions 2");
@@ -194,6 +227,8 @@ class AppendInputTest {
                 Arguments.of("\uFEFFa\n".getBytes(UTF_8), "byte order mark"),
                 Arguments.of(HexFormat.of().parseHex("1f8b08000a"), "gzip"),
                 Arguments.of("[\n {}\n]\n".getBytes(UTF_8), "--input objects"),
+                Arguments.of("{\"topic\":\"t\",\"partition\":0,\"offset\":0}\n".getBytes(UTF_8), "--input json"),
+                Arguments.of("t/0@0\t2026-03-01T12:00:04.310Z\t-\t-\ta\n".getBytes(UTF_8), "--input wide"),
                 Arguments.of("a\r\n".getBytes(UTF_8), "CRLF line ends"),
                 Arguments.of("a\rb\r".getBytes(UTF_8), "CR line ends"));
     }
@@ -227,6 +262,13 @@ class AppendInputTest {
                 "--repartition",
                 "--input csv --separator ab",
                 "--input csv --stream",
+                "--input csv --quote ab",
+                "--input csv --separator ; --comment ;",
+                "--input csv --columns a,a",
+                "--input csv --header-line -1",
+                "--input csv --header-line 2 --skip-lines 2",
+                "--input csv --array data",
+                "--spaces keep",
                 "--encoding none",
                 "--skip-lines 1"
             })

@@ -47,6 +47,14 @@ class ReadSelectionTest {
     /** The append times of the values 0 to 5 of the topic "mixed". */
     private static final List<Long> TIMES = new ArrayList<>();
 
+    /** The keys, and the values of the header, of the records 0 to 4 of the topic "binary". */
+    private static final List<byte[]> ODD_BYTES = List.of(
+            new byte[] {0, 0, 3, (byte) 0xe8},
+            "tab\t\"ä\"\033".getBytes(UTF_8),
+            "C:\\temp".getBytes(UTF_8),
+            "\"in-quotes\"".getBytes(UTF_8),
+            new byte[0]);
+
     @BeforeAll
     static void start() throws InterruptedException {
         server = OneNode.start(directory);
@@ -55,6 +63,19 @@ class ReadSelectionTest {
         int[] partitions = {2, 0, 1, 0, 2, 0};
         for (int i = 0; i < partitions.length; i++) {
             appendLater(partitions[i], record(i % 2 == 0 ? "even" : "odd", i).withHeader("third", bytes(i % 3)));
+        }
+        run("topic create moved");
+        run("topic create binary");
+        try (Producer moved = client.producer("moved", ProducerConfig.DEFAULT);
+                Producer binary = client.producer("binary", ProducerConfig.DEFAULT)) {
+            // Each value is the year of its timestamp.
+            IntStream.of(2001, 2004, 2002, 2005, 2003).forEach(year -> moved.send(
+                            record("k", year).withTimestamp(Instant.parse(year + "-01-01T00:00:00Z")))
+                    .join());
+            for (int i = 0; i < ODD_BYTES.size(); i++) {
+                binary.send(LogRecord.of(ODD_BYTES.get(i), bytes(i)).withHeader("h\t=", ODD_BYTES.get(i)))
+                        .join();
+            }
         }
         run("topic create long");
         try (Producer producer = client.producer("long", ProducerConfig.DEFAULT)) {
@@ -127,6 +148,17 @@ class ReadSelectionTest {
         "read mixed --key odd --key even --header third=1, 1 4",
         "read mixed --key odd --header third, 1 3 5",
         "read mixed --header third=1 --header other, ''",
+        "read moved --by timestamp --from 2002-01-01T00:00Z --until 2004-01-01T00:00Z, 2002 2003",
+        "read moved --by timestamp --from 2004-01-01T00:00Z -n 2, 2004 2005",
+        "read moved --by timestamp --from 2004-01-01T00:00Z -n 2 --follow, 2004 2005",
+        "read moved --by timestamp --until 2003-01-01T00:00Z --follow, 2001 2002",
+        "read moved --by timestamp --until 2005-01-01T00:00Z --last 2, 2002 2003",
+        "read moved@2 --by timestamp --until 2005-01-01T00:00Z, 2002 2003",
+        "read binary --key \\x00\\0\\x03\\xe8, 0",
+        "read binary --key \\u0000\\u0000\\u0003\\xe8, 0",
+        "read binary --key hex:000003E8, 0",
+        "read binary --key C:\\temp, 2",
+        "read binary --key \"in-quotes\", 3",
     })
     @DisplayName("the options choose the records")
     void chosen(String command, String values) {
@@ -143,6 +175,8 @@ class ReadSelectionTest {
         "read mixed --from -5, --last 5",
         "read mixed --until end, no offset and no time",
         "read mixed --group g --key odd, a group reads every record",
+        "read mixed --group g --by timestamp, a group reads every record",
+        "read mixed --by offset, --by timestamp",
         "group describe g --interval 1s, needs --watch",
         "produce mixed, quorate append",
         "topic consume mixed, quorate read",
@@ -197,6 +231,32 @@ class ReadSelectionTest {
 
         assertEquals(TIMES.get(3), Instant.parse(columns[1]).toEpochMilli());
         assertEquals(List.of("mixed/0@1", columns[1], "\"odd\"", "third=\"0\"", "3\n"), List.of(columns));
+    }
+
+    @Test
+    @DisplayName("a key and a header find their record in the form that -o wide prints")
+    void printedForms() {
+        List<String> lines = run("read binary -o wide").out().lines().toList();
+
+        assertEquals(ODD_BYTES.size(), lines.size());
+        for (String line : lines) {
+            String[] columns = line.split("\t", -1);
+            assertEquals(
+                    columns[4] + "\n", run("read binary --key " + columns[2]).out(), line);
+            assertEquals(
+                    columns[4] + "\n", run("read binary --header " + columns[3]).out(), line);
+        }
+    }
+
+    @Test
+    @DisplayName("a time that finds no record names --by timestamp, with which -o wide shows the timestamp")
+    void timestamps() {
+        Ran none = run("read moved --until 2002-01-01T00:00Z");
+        Ran one = run("read moved --until 2002-01-01T00:00Z --by timestamp -o wide");
+
+        assertTrue(none.out().isEmpty() && none.err().contains("--by timestamp"), none::toString);
+        assertEquals(
+                Instant.parse("2001-01-01T00:00:00Z"), Instant.parse(one.out().split("\t", -1)[1]));
     }
 
     @Test

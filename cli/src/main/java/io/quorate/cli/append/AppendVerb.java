@@ -59,7 +59,8 @@ public final class AppendVerb extends ClientVerb {
 
     @Option(
             names = "--repartition",
-            description = "With --input json: place records by key. Otherwise each keeps the number of its partition.")
+            description =
+                    "With --input json or wide: place records by key. Otherwise each keeps the number of its partition.")
     private boolean repartition;
 
     @Option(
@@ -113,7 +114,7 @@ public final class AppendVerb extends ClientVerb {
         options.prepare();
         KeySeparator separator = options.keySeparator().orElse(null);
         if (repartition && !options.isCopy()) {
-            throw CliException.usage("--repartition needs --input json", "other input is always placed by key");
+            throw CliException.usage("--repartition needs --input json or wide", "other input is always placed by key");
         }
         if (expectedOffset != null && expectedOffset < 0) {
             throw CliException.usage(

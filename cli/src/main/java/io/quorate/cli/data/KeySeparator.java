@@ -3,16 +3,13 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.base.CliException;
 import io.quorate.client.LogRecord;
-import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Splits a line into key and value at the first occurrence of a separator. A line without it has no key. */
 public final class KeySeparator {
-    private static final Pattern ESCAPE = Pattern.compile("\\\\(t|0|\\\\|x[0-9A-Fa-f]{2})");
     private static final Pattern KEY = Pattern.compile("[\\p{L}\\p{N}](.*[\\p{L}\\p{N}])?");
 
     private final String typed;
@@ -28,29 +25,7 @@ public final class KeySeparator {
             throw CliException.usage("--key-separator is empty", "for example --key-separator : or $'\\t'");
         }
         typed = text;
-        separator = unescaped(text);
-    }
-
-    private static byte[] unescaped(String text) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        Matcher escape = ESCAPE.matcher(text);
-        int from = 0;
-        while (escape.find()) {
-            bytes.writeBytes(text.substring(from, escape.start()).getBytes(StandardCharsets.UTF_8));
-            bytes.write(byteOf(escape.group(1)));
-            from = escape.end();
-        }
-        bytes.writeBytes(text.substring(from).getBytes(StandardCharsets.UTF_8));
-        return bytes.toByteArray();
-    }
-
-    private static int byteOf(String escaped) {
-        return switch (escaped.charAt(0)) {
-            case 't' -> '\t';
-            case '0' -> 0;
-            case 'x' -> Integer.parseInt(escaped.substring(1), 16);
-            default -> '\\';
-        };
+        separator = TypedBytes.unescaped(text);
     }
 
     /** Whether it begins and ends with a letter or digit, as keys do and separators hardly ever. */

@@ -3,6 +3,7 @@ package io.quorate.cli.input;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.cli.input.CsvOptions.Spaces;
 import io.quorate.cli.input.CsvRows.Row;
 import io.quorate.cli.output.Json;
 import io.quorate.client.LogRecord;
@@ -34,23 +35,27 @@ final class CsvRecords implements RecordSource {
     private final @Nullable KeyField field;
     private final int keyColumn;
     private final Consumer<String> remarks;
+    private final CsvOptions options;
+    private final boolean trims;
+    private final CsvDoubts doubts;
     private @Nullable Row previous;
+    private boolean warnedOfHeader;
 
-    private CsvRecords(CsvRows rows, CsvHeader header, @Nullable KeyField field, Consumer<String> remarks) {
+    private CsvRecords(
+            CsvRows rows, CsvHeader header, CsvOptions options, @Nullable KeyField field, Consumer<String> remarks) {
         this.rows = rows;
         this.header = header;
         this.names = header.names();
         this.field = field;
         this.keyColumn = field == null ? -1 : header.columnOf(field);
         this.remarks = remarks;
+        this.options = options;
+        this.trims = options.spaces().map(Spaces.TRIM::equals).orElse(header.isPadded());
+        this.doubts = new CsvDoubts(options, header, keyColumn);
     }
 
-    /**
-     * @param separator null: the file shows it
-     * @param remarks   gets sentences that follow the file's name
-     */
-    static RecordSource open(
-            TextInput in, @Nullable Character separator, @Nullable KeyField field, Consumer<String> remarks)
+    /** @param remarks gets sentences that follow the file's name */
+    static RecordSource open(TextInput in, CsvOptions options, @Nullable KeyField field, Consumer<String> remarks)
             throws IOException {
         long linesBefore = in.line() - 1;
         StringBuilder read = new StringBuilder();
@@ -58,80 +63,135 @@ final class CsvRecords implements RecordSource {
             read.append((char) in.read());
         }
         String start = read.toString();
-        String separators = separator == null ? ",;\t|" : separator.toString();
+        String separators = options.separator().map(String::valueOf).orElse(",;\t|");
         Matcher declared = SEPARATOR_LINE.matcher(start);
-        if (declared.lookingAt()) {
-            separators = separator == null ? declared.group(1) : separators;
+        if (declared.lookingAt() && options.maySeparate(declared.group(1).charAt(0))) {
+            separators = options.separator().isEmpty() ? declared.group(1) : separators;
             start = start.substring(declared.end());
         }
-        if (start.isBlank() && in.peek() < 0) {
+        boolean isEmpty = start.isEmpty() || (start.isBlank() && in.peek() < 0 && !options.keepsEmptyRows());
+        if (isEmpty && (linesBefore == 0 || options.headerLine().orElse(0) == 0)) {
             return () -> null;
         }
-        CsvHeader header = CsvHeader.find(start, linesBefore, separators, field);
+        CsvHeader header = new HeaderSearch(start, linesBefore, options, field).find(separators);
         PushbackReader whole = new PushbackReader(in, start.length());
         whole.unread(start.toCharArray());
-        CsvRows rows = new CsvRows(whole, header.separator(), linesBefore);
-        for (int i = 0; i <= header.above().size(); i++) {
-            rows.next();
+        CsvRows rows = new CsvRows(whole, header.separator(), options, linesBefore);
+        for (int i = 0; header.isInFile() && i <= header.above().size(); i++) {
+            rows.nextFilled();
         }
         if (!header.above().isEmpty()) {
-            remarks.accept("has its header in line " + header.row().line() + "; the lines above it are not appended");
+            remarks.accept("has its header in line " + header.row().line()
+                    + "; the lines above it are not appended. --header-line names the line");
         }
-        return new CsvRecords(rows, header, field, remarks);
+        return new CsvRecords(rows, header, options, field, remarks);
     }
 
     @Override
     public @Nullable InputRecord next() throws IOException {
         Row row = rows.next();
+        while (row != null && isLeftOut(row)) {
+            doubts.noteLeftOut(row);
+            row = rows.next();
+        }
         if (row == null) {
-            // In a table of one column, the last row may have a separator and so look like a header.
-            if (previous == null && field == null && !header.above().isEmpty()) {
-                throw new BadInputException(
-                        header.row().line(),
-                        "looks like the header, but has no rows below it",
-                        "if it is a cell, put it in quotes; if it is the header, add --skip-lines "
-                                + (header.row().line() - 1));
-            }
-            if (previous != null && TOTAL.matcher(previous.cells().get(0)).matches()) {
-                remarks.accept("seems to end with a row of totals, in line " + previous.line()
-                        + "; it is a record like the others");
-            }
+            finish();
             return null;
         }
         previous = row;
-        byte[] value = Json.write(objectOf(row)).getBytes(UTF_8);
+        check(row);
+        doubts.note(row);
+        Map<String, @Nullable String> object = new LinkedHashMap<>();
+        for (int i = 0; i < names.size(); i++) {
+            if (!names.get(i).isEmpty()) {
+                object.put(names.get(i), cell(row, i));
+            }
+        }
+        byte[] value = Json.write(object).getBytes(UTF_8);
         if (field == null) {
             return new InputRecord(LogRecord.of(value), row.line());
         }
-        String key = row.cells().get(keyColumn);
-        return new InputRecord(field.record(key.isEmpty() ? null : key.getBytes(UTF_8), value, row.line()), row.line());
+        String key = cell(row, keyColumn);
+        return new InputRecord(
+                field.record(key == null || key.isEmpty() ? null : key.getBytes(UTF_8), value, row.line()), row.line());
     }
 
-    private Map<String, Object> objectOf(Row row) {
-        if (row.cells().size() != names.size()) {
+    private boolean isLeftOut(Row row) {
+        boolean isWhole = row.cells().size() == names.size() || options.allowsRaggedRows();
+        return row.filled() == 0 && !(options.keepsEmptyRows() && isWhole);
+    }
+
+    private @Nullable String cell(Row row, int column) {
+        if (column >= row.cells().size()) {
+            return "";
+        }
+        String exact = row.exact().get(column);
+        return trims && exact != null ? row.cells().get(column) : exact;
+    }
+
+    private void finish() {
+        // In a table of one column, the last row may have a separator and so look like a header.
+        if (previous == null && field == null && !header.above().isEmpty()) {
+            throw new BadInputException(
+                    header.row().line(), "looks like the header, but has no rows below it", CsvHeader.NAME_THE_LINE);
+        }
+        doubts.settle(remarks);
+        if (previous != null && TOTAL.matcher(previous.cells().get(0)).matches()) {
+            remarks.accept("seems to end with a row of totals, in line " + previous.line()
+                    + "; it is a record like the others");
+        }
+    }
+
+    private void check(Row row) {
+        List<String> cells = row.cells();
+        boolean isRagged = cells.stream().skip(names.size()).allMatch(String::isEmpty);
+        if (cells.size() != names.size() && !(isRagged && options.allowsRaggedRows())) {
             throw new BadInputException(
                     row.line(),
-                    "has " + row.cells().size() + (row.cells().size() == 1 ? " cell" : " cells")
-                            + ", but the header in line " + header.row().line() + " has " + names.size(),
-                    "put a cell in quotes if it contains " + Json.write("" + header.separator())
-                            + "; --skip-lines N passes over the lines above the header");
+                    "has " + cells.size() + (cells.size() == 1 ? " cell" : " cells") + ", but " + header.source()
+                            + " has " + names.size(),
+                    cureOfWidth(row, isRagged));
         }
         if (header.isRepeatedBy(row)) {
-            throw new BadInputException(row.line(), "repeats the header", "remove it, or name the files one by one");
+            checkRepeatedHeader(row);
         }
-        Map<String, Object> object = new LinkedHashMap<>();
-        for (int i = 0; i < names.size(); i++) {
-            String cell = row.cells().get(i);
-            if (!names.get(i).isEmpty()) {
-                object.put(names.get(i), cell);
-            } else if (!cell.isEmpty()) {
+        for (int i = 0; i < Math.min(names.size(), cells.size()); i++) {
+            if (names.get(i).isEmpty() && !cells.get(i).isEmpty()) {
                 throw new BadInputException(
                         row.line(),
                         "has a value in column " + (i + 1) + ", which has no name in line "
                                 + header.row().line(),
-                        "name the column; --skip-lines N passes over the lines above the header");
+                        CsvHeader.rename(header.row()));
             }
         }
-        return object;
+    }
+
+    private String cureOfWidth(Row row, boolean isRagged) {
+        if (row.cells().get(0).startsWith("#") && !options.namesComment()) {
+            return "if it is a comment, add --comment '#'";
+        }
+        if (!options.namesEscape() && row.written().stream().anyMatch(cell -> cell.endsWith("\\"))) {
+            return "if its backslash is an escape, add --escape backslash";
+        }
+        if (!isRagged) {
+            return "put a cell in quotes if it contains " + Json.write("" + header.separator())
+                    + ", or name the --separator or the --header-line";
+        }
+        return (row.quoted().isEmpty() || options.namesQuote() ? "" : "if its quotes are text, add --quote none; ")
+                + "--allow-ragged-rows accepts rows that lack cells or have further empty ones";
+    }
+
+    private void checkRepeatedHeader(Row row) {
+        if (options.headerLine().isEmpty()) {
+            throw new BadInputException(
+                    row.line(),
+                    "repeats the header",
+                    "remove it, or name the files one by one; with --header-line "
+                            + header.row().line() + " it is a record");
+        }
+        if (!warnedOfHeader) {
+            warnedOfHeader = true;
+            remarks.accept("repeats its header in line " + row.line() + "; it is a record like the others");
+        }
     }
 }

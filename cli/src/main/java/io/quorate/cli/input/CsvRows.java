@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.input;
 
+import de.siegmar.fastcsv.reader.CommentStrategy;
 import de.siegmar.fastcsv.reader.CsvParseException;
 import de.siegmar.fastcsv.reader.CsvReader;
 import de.siegmar.fastcsv.reader.CsvRecord;
@@ -10,23 +11,43 @@ import de.siegmar.fastcsv.reader.FieldModifier;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of CSV that are not empty. Space around a cell is dropped unless it is within quotes. */
+/** The rows of CSV, without its comments. */
 final class CsvRows {
     /** Bounds the memory that a quote without an end takes. */
     private static final int MAX_ROW_CHARS = 4 << 20;
 
     private static final int READ_CHARS = 8 << 10;
     private static final int MAX_CELLS = 16_384;
-    private static final String QUOTING = "put the whole cell in quotes, and write each quote within it twice";
+    private static final String QUOTING =
+            "--quote none keeps quotes as text, and --escape backslash reads \\\" as a quote."
+                    + " Or put the whole cell in quotes, and write each quote within it twice";
 
-    /** @param line in which the row begins */
-    record Row(List<String> cells, long line) {
+    /**
+     * @param cells   without the space around those that have no quotes
+     * @param exact   the cells with that space; null for {@code \N}
+     * @param written the cells before their escapes are read
+     * @param quoted  the cells that are within quotes
+     * @param line    in which the row begins
+     */
+    record Row(List<String> cells, List<@Nullable String> exact, List<String> written, BitSet quoted, long line) {
+        /** A row of names that the file does not have. */
+        static Row of(List<String> names, long line) {
+            return new Row(names, new ArrayList<@Nullable String>(names), names, new BitSet(), line);
+        }
+
         long filled() {
             return cells.stream().filter(cell -> !cell.isEmpty()).count();
+        }
+
+        /** For a message. */
+        String shown() {
+            return BadInputException.quote(String.join(", ", cells));
         }
     }
 
@@ -56,7 +77,10 @@ final class CsvRows {
     }
 
     private final Iterator<CsvRecord> records;
-    private final long linesBefore;
+    private final boolean isMasked;
+
+    /** The cells of the row that FastCSV is reading that are within quotes. */
+    private BitSet quoted = new BitSet();
 
     /** The line in which the next row begins. */
     private long line;
@@ -67,18 +91,23 @@ final class CsvRows {
     private boolean atEnd;
 
     /** @param linesBefore the lines of the file that precede this text */
-    CsvRows(Reader text, char separator, long linesBefore) {
-        FieldModifier stripping = new FieldModifier() {
+    CsvRows(Reader text, char separator, CsvOptions options, long linesBefore) {
+        this.isMasked = options.hasEscapes() || options.quote().isEmpty();
+        FieldModifier noting = new FieldModifier() {
             @Override
-            public String modify(long startingLine, int index, boolean quoted, String cell) {
+            public String modify(long startingLine, int index, boolean isQuoted, String cell) {
                 if (index >= MAX_CELLS) {
                     throw tooLarge();
                 }
-                return quoted ? cell : cell.strip();
+                quoted.set(index, isQuoted);
+                return cell;
             }
         };
         this.records = CsvReader.builder()
                 .fieldSeparator(separator)
+                .quoteCharacter(options.quote().orElse(MaskedText.NO_QUOTE))
+                .commentStrategy(options.comment().isPresent() ? CommentStrategy.READ : CommentStrategy.NONE)
+                .commentCharacter(options.comment().orElse('#'))
                 .skipEmptyLines(false)
                 .trimWhitespacesAroundQuotes(true)
                 .allowUnclosedQuote(false)
@@ -89,11 +118,20 @@ final class CsvRows {
                         CsvRecordHandler.of(handler -> handler.maxFields(2 * MAX_CELLS)
                                 .maxFieldSize(2 * MAX_ROW_CHARS)
                                 .maxRecordSize(2 * MAX_ROW_CHARS)
-                                .fieldModifier(stripping)),
-                        new Watched(text))
+                                .fieldModifier(noting)),
+                        new Watched(isMasked ? new MaskedText(text, options.hasEscapes()) : text))
                 .iterator();
-        this.linesBefore = linesBefore;
         this.line = linesBefore + 1;
+    }
+
+    /** The next row that is not empty; null at the end. */
+    @Nullable
+    Row nextFilled() throws IOException {
+        Row row = next();
+        while (row != null && row.filled() == 0) {
+            row = next();
+        }
+        return row;
     }
 
     /** Null at the end. */
@@ -102,12 +140,12 @@ final class CsvRows {
         try {
             while (records.hasNext()) {
                 CsvRecord record = records.next();
+                Row row = record.isComment() ? null : rowOf(record.getFields());
                 rowChars = 0;
-                Row row = new Row(record.getFields(), linesBefore + record.getStartingLineNumber());
-                line = row.line()
-                        + 1
-                        + row.cells().stream().mapToLong(CsvRows::lineEnds).sum();
-                if (row.filled() > 0) {
+                quoted = new BitSet();
+                line += 1
+                        + record.getFields().stream().mapToLong(this::lineEnds).sum();
+                if (row != null) {
                     return row;
                 }
             }
@@ -120,10 +158,28 @@ final class CsvRows {
         }
     }
 
-    private static long lineEnds(String cell) {
+    private Row rowOf(List<String> written) {
+        List<String> cells = new ArrayList<>(written.size());
+        List<@Nullable String> exact = new ArrayList<>(written.size());
+        for (int i = 0; i < written.size(); i++) {
+            String cell = written.get(i);
+            String trimmed = quoted.get(i) ? cell : cell.strip();
+            boolean isNull = isMasked && MaskedText.isNull(trimmed);
+            cells.add(isNull ? "\\N" : unmasked(trimmed));
+            exact.add(isNull ? null : unmasked(cell));
+        }
+        return new Row(cells, exact, written, quoted, line);
+    }
+
+    private String unmasked(String cell) {
+        return isMasked ? MaskedText.unmask(cell, line) : cell;
+    }
+
+    private long lineEnds(String cell) {
+        long escaped = isMasked ? MaskedText.escapedLineEnds(cell) : 0;
         return cell.indexOf('\n') < 0 && cell.indexOf('\r') < 0
-                ? 0
-                : (cell + ".").lines().count() - 1;
+                ? escaped
+                : escaped + (cell + ".").lines().count() - 1;
     }
 
     /** FastCSV wraps every failure. Its own ones are about quotes, and only an open quote makes it read to the end. */
@@ -145,6 +201,6 @@ final class CsvRows {
         return new BadInputException(
                 line,
                 "begins a row of more than " + MAX_ROW_CHARS + " characters or " + MAX_CELLS + " cells",
-                "look for a quote that is never closed");
+                "look for a quote that is never closed; --quote none keeps quotes as text");
     }
 }

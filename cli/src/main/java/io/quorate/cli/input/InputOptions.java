@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.data.KeySeparator;
+import io.quorate.cli.data.WideLine;
 import io.quorate.client.LogRecord;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,9 +13,11 @@ import java.nio.charset.Charset;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options of {@code append} that say how its input becomes records. */
@@ -26,7 +29,8 @@ public final class InputOptions {
         TEXT,
         CSV,
         OBJECTS,
-        JSON
+        JSON,
+        WIDE
     }
 
     @Option(
@@ -34,7 +38,8 @@ public final class InputOptions {
             paramLabel = "FORMAT",
             description = {
                 "lines: the bytes between newlines. text: lines in any encoding, perhaps in gzip. csv: each row, as a JSON object."
-                        + " objects: each object of JSON lines, an array or indented JSON. json: the output of read -o json.",
+                        + " objects: each object of JSON lines, an array or indented JSON. json: the output of"
+                        + " read -o json, kcat -J or rpk topic consume. wide: that of read -o wide.",
                 "Default: lines; with --key-field, csv or objects, as the input shows."
             })
     private @Nullable Format format;
@@ -71,11 +76,14 @@ public final class InputOptions {
             description = "Of input without a byte order mark, such as windows-1252. Default: UTF-8.")
     private @Nullable Charset encoding;
 
+    @Mixin
+    private final CsvOptions table = new CsvOptions();
+
     @Option(
-            names = "--separator",
-            paramLabel = "CHARACTER",
-            description = "Of CSV. Default: comma, semicolon, tab or |, as the header shows.")
-    private @Nullable String separator;
+            names = "--array",
+            paramLabel = "FIELD",
+            description = "The field of JSON, such as data or result.items, whose array has the records.")
+    private @Nullable String array;
 
     @Option(
             names = "--skip-lines",
@@ -103,21 +111,25 @@ public final class InputOptions {
         require(keyField == null || !hasLines(), "--key-field needs CSV or JSON objects", "leave out --input");
         require(keySeparator == null || hasLines(), "--key-separator needs lines", "use --key-field");
         require(
-                format != Format.JSON || (key == null && keyField == null),
-                "with --input json, records keep their keys",
+                !isCopy() || (key == null && keyField == null),
+                "with --input json or wide, records keep their keys",
                 "for JSON of your own, leave out --input, or use --input objects");
         require(
                 !allowMissingKey || keyField != null,
                 "--allow-missing-key needs --key-field",
                 "name a column or field");
         require(
-                separator == null || format == Format.CSV || (format == null && keyField != null),
-                "--separator is for CSV",
+                !table.isAnyGiven() || format == Format.CSV || (format == null && keyField != null),
+                "--separator, --quote, --columns and the other options of a table are for CSV",
                 "add --input csv or --key-field");
         require(
-                separator == null || separator.matches("\\\\t|[^\"\\r\\n\\x{10000}-\\x{10ffff}]"),
-                "--separator is not one character",
-                "for example --separator ';' or --separator '\\t'");
+                array == null
+                        || format == Format.OBJECTS
+                        || format == Format.JSON
+                        || (format == null && keyField != null && !table.isAnyGiven()),
+                "--array is for JSON",
+                "add --input objects or --key-field");
+        table.prepare(skipLines);
         require(skipLines >= 0, "--skip-lines is negative", "0 passes over no line");
         require(
                 !isBytes() || (encoding == null && skipLines == 0),
@@ -134,7 +146,7 @@ public final class InputOptions {
                 text.substring(0, at), text.substring(at + 1).getBytes(UTF_8));
     }
 
-    private static void require(boolean holds, String problem, String cure) {
+    static void require(boolean holds, String problem, String cure) {
         if (!holds) {
             throw CliException.usage(problem, cure);
         }
@@ -155,7 +167,7 @@ public final class InputOptions {
     }
 
     public boolean isCopy() {
-        return format == Format.JSON;
+        return format == Format.JSON || format == Format.WIDE;
     }
 
     public boolean isStream() {
@@ -198,7 +210,8 @@ public final class InputOptions {
         if (encoding == null) {
             in.refuseZerosAtLineEnds();
         }
-        while (in.line() <= skipLines && in.peek() >= 0) {
+        int skipped = Math.max(skipLines, table.headerLine().orElse(0) - 1);
+        while (in.line() <= skipped && in.peek() >= 0) {
             if (in.read() == '\r' && in.peek() == '\n') {
                 in.read();
             }
@@ -210,22 +223,41 @@ public final class InputOptions {
                 return line == null ? null : new InputRecord(recordOf(line.getBytes(UTF_8)), number);
             };
         }
+        if (format == Format.WIDE) {
+            return () -> nextWide(in);
+        }
         if (in.arrived().startsWith("```")) {
             throw new BadInputException(in.line(), "is a code fence of Markdown", "remove it, and the one at the end");
         }
         KeyField field = keyField == null ? null : new KeyField(keyField, allowMissingKey);
         if (format == Format.JSON) {
-            return new CopiedRecords(in);
+            in.keepInvalidBytes();
+            return new CopiedRecords(new JsonObjects(in, array), remarks);
         }
-        if (format == Format.OBJECTS || (format == null && separator == null && beginsLikeJson(in))) {
-            return new ObjectRecords(in, field);
+        if (format == Format.OBJECTS
+                || array != null
+                || (format == null && !table.isAnyGiven() && beginsLikeJson(in))) {
+            return new ObjectRecords(new JsonObjects(in, array), field, remarks);
         }
         require(
                 !stream,
                 "--stream is not for CSV, whose header is found by looking ahead",
                 "leave it out; for JSON, add --input objects");
-        return CsvRecords.open(
-                in, separator == null ? null : separator.replace("\\t", "\t").charAt(0), field, remarks);
+        return CsvRecords.open(in, table, field, remarks);
+    }
+
+    private static @Nullable InputRecord nextWide(TextInput in) throws IOException {
+        long number = in.line();
+        String line = in.readLine(MAX_LINE_CHARS);
+        if (line == null) {
+            return null;
+        }
+        WideLine wide = WideLine.parse(line)
+                .orElseThrow(() -> new BadInputException(
+                        number,
+                        "is no line of read -o wide: " + BadInputException.quote(line),
+                        "it needs five columns with tabs between them; --input names another format"));
+        return new InputRecord(wide.record(), OptionalInt.of(wide.partition()), number);
     }
 
     /** Passes over empty lines. It leaves tabs, which may be separators of CSV. */

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import io.quorate.wire.text.JsonText;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -77,6 +78,9 @@ final class JsonObjects {
         /** The UTF-8 of a string of this object. */
         byte[] bytesOf(String string) {
             if (string.codePoints().anyMatch(point -> Character.getType(point) == Character.SURROGATE)) {
+                json.codePoints().filter(Text::isKeptByte).findFirst().ifPresent(kept -> {
+                    throw TextInput.invalid(line, UTF_8, (byte) kept);
+                });
                 throw new BadInputException(
                         line,
                         "has half of a surrogate pair in " + BadInputException.quote(string),
@@ -84,10 +88,29 @@ final class JsonObjects {
             }
             return string.getBytes(UTF_8);
         }
+
+        /** As {@link #bytesOf}, with the bytes that {@link TextInput#keepInvalidBytes} has kept. */
+        byte[] rawBytesOf(String string) {
+            ByteArrayOutputStream bytes = new ByteArrayOutputStream(string.length());
+            int from = 0;
+            for (int at = 0; at < string.length(); at += Character.charCount(string.codePointAt(at))) {
+                if (isKeptByte(string.codePointAt(at))) {
+                    bytes.writeBytes(bytesOf(string.substring(from, at)));
+                    bytes.write(string.charAt(at) - TextInput.KEPT_BYTE_BASE);
+                    from = at + 1;
+                }
+            }
+            bytes.writeBytes(bytesOf(string.substring(from)));
+            return bytes.toByteArray();
+        }
+
+        private static boolean isKeptByte(int point) {
+            return point >= TextInput.KEPT_BYTE_BASE + 0x80 && point <= TextInput.KEPT_BYTE_BASE + 0xff;
+        }
     }
 
     /** Follows the quotes and escapes of JSON. */
-    private static final class Strings {
+    static final class Strings {
         private boolean inside;
         private boolean escaped;
 
@@ -101,14 +124,22 @@ final class JsonObjects {
     }
 
     private final TextInput in;
+    private final @Nullable ArrayField arrays;
 
     /** The line in which the open array began; 0 outside of one. */
     private long arrayLine;
 
     private boolean afterElement;
 
-    JsonObjects(TextInput in) {
+    /** @param arrayPath the field whose array has the objects; null if nothing encloses them */
+    JsonObjects(TextInput in, @Nullable String arrayPath) {
         this.in = in;
+        this.arrays = arrayPath == null ? null : new ArrayField(in, arrayPath);
+    }
+
+    /** Whether the last object was an element of an array. */
+    boolean isInArray() {
+        return arrayLine > 0;
     }
 
     private static boolean isSpace(int character) {
@@ -119,7 +150,10 @@ final class JsonObjects {
     @Nullable
     Text next() throws IOException {
         while (true) {
-            int next = skipSpace();
+            if (arrayLine == 0 && arrays != null && !arrays.advance()) {
+                return null;
+            }
+            int next = skipSpace(in);
             if (arrayLine == 0 && next < 0) {
                 return null;
             } else if (arrayLine == 0 && next == '[') {
@@ -138,7 +172,8 @@ final class JsonObjects {
         }
     }
 
-    private int skipSpace() throws IOException {
+    /** Returns the next character, which stays unread. */
+    static int skipSpace(TextInput in) throws IOException {
         // Joined files have a byte order mark each.
         while (isSpace(in.peek()) || in.peek() == TextInput.BYTE_ORDER_MARK) {
             in.read();
@@ -147,7 +182,7 @@ final class JsonObjects {
     }
 
     private void expect(char wanted, String name) throws IOException {
-        int next = skipSpace();
+        int next = skipSpace(in);
         if (next < 0) {
             throw new BadInputException(arrayLine, "begins an array that never ends", "is the file cut off?");
         }
@@ -180,7 +215,7 @@ final class JsonObjects {
                 throw new BadInputException(
                         line,
                         "begins an object of more than " + MAX_CHARS + " characters",
-                        "each object is one record; jq -c '.NAME[]' takes the records out of a larger one");
+                        "each object is one record; --array NAME takes the records out of a larger one");
             }
             json.append((char) next);
             if (!inString) {

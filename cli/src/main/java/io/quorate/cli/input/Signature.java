@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.cli.data.WideLine;
 import java.nio.charset.Charset;
 import java.util.HexFormat;
 import java.util.List;
@@ -21,6 +22,7 @@ public final class Signature {
     private static final Charset UTF_32LE = Charset.forName("UTF-32LE");
     private static final Charset UTF_32BE = Charset.forName("UTF-32BE");
     private static final Pattern JSON_OVER_LINES = Pattern.compile("\\s*+(\\[\\s*+\\{|[\\[{][ \\t]*+\\r?\\n)");
+    private static final Pattern COPY = Pattern.compile("\\{\"topic\":\"[^\"]++\",\"partition\":\\d++,\"offset\":");
     private static final Pattern UTF_16_LOW_FIRST = Pattern.compile("([^\0]\0){3}");
     private static final Pattern UTF_16_HIGH_FIRST = Pattern.compile("(\0[^\0]){3}");
 
@@ -86,6 +88,10 @@ public final class Signature {
                     .map(charset -> charset.equals(UTF_8)
                             ? "begins with a byte order mark, which stays in the first record; --input text removes it"
                             : "is in " + charset + ", and its bytes are stored; --input text converts it to UTF-8");
+        }
+        if (COPY.matcher(start).lookingAt() || WideLine.begins(start)) {
+            return Optional.of("looks like the records of a topic, but each line becomes a value; --input "
+                    + (start.startsWith("{") ? "json" : "wide") + " copies them with their keys and headers");
         }
         if (JSON_OVER_LINES.matcher(start).lookingAt()) {
             return Optional.of(

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.input;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.quorate.wire.text.GzipInput;
 import java.io.EOFException;
 import java.io.IOException;
@@ -18,10 +20,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The characters of a file, which may be compressed with gzip. It drops a byte order mark, and counts lines. Bytes that
- * are invalid in the encoding are refused with their line, never replaced.
+ * are invalid in the encoding are refused with their line or {@linkplain #keepInvalidBytes kept}, never replaced.
  */
 final class TextInput extends Reader {
     static final char BYTE_ORDER_MARK = '\uFEFF';
+
+    /** A kept byte is this plus its value: half of a surrogate pair, which no valid text has. Python does the same. */
+    static final int KEPT_BYTE_BASE = 0xDC00;
+
     private static final int BUFFER = 64 << 10;
 
     private final InputStream in;
@@ -29,6 +35,7 @@ final class TextInput extends Reader {
     private final ByteBuffer bytes = ByteBuffer.allocate(BUFFER).flip();
     private final CharBuffer chars = CharBuffer.allocate(BUFFER).flip();
     private boolean atEnd;
+    private boolean keepsInvalidBytes;
     private long line = 1;
     private boolean afterCarriageReturn;
 
@@ -81,6 +88,11 @@ final class TextInput extends Reader {
                     "ends with a zero byte, as lines of UTF-16 without a byte order mark do",
                     "name the encoding: --encoding UTF-16LE, UTF-16BE, or UTF-8 to keep the zeros");
         }
+    }
+
+    /** From now on, each byte that is invalid in UTF-8 becomes a character of its own. kcat writes such bytes in JSON. */
+    void keepInvalidBytes() {
+        keepsInvalidBytes = decoder.charset().equals(UTF_8);
     }
 
     /** The line of the next character. CR, LF and CRLF end a line. */
@@ -150,18 +162,27 @@ final class TextInput extends Reader {
             if (chars.flip().hasRemaining()) {
                 return true;
             }
+            if (result.isError() && keepsInvalidBytes) {
+                chars.clear()
+                        .put((char) (KEPT_BYTE_BASE + (bytes.get() & 0xff)))
+                        .flip();
+                return true;
+            }
             if (result.isError()) {
-                throw new BadInputException(
-                        line,
-                        "is not " + decoder.charset() + ": it has the byte 0x"
-                                + HexFormat.of().toHexDigits(bytes.get(bytes.position())),
-                        "name the file's encoding, such as --encoding windows-1252 or --encoding Shift_JIS, or save it as UTF-8");
+                throw invalid(line, decoder.charset(), bytes.get(bytes.position()));
             }
             if (atEnd) {
                 return false;
             }
             readMore();
         }
+    }
+
+    static BadInputException invalid(long line, Charset charset, byte invalid) {
+        return new BadInputException(
+                line,
+                "is not " + charset + ": it has the byte 0x" + HexFormat.of().toHexDigits(invalid),
+                "name the file's encoding, such as --encoding windows-1252 or --encoding Shift_JIS, or save it as UTF-8");
     }
 
     private void readMore() throws IOException {

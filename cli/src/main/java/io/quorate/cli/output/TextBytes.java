@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.output;
 
+import com.google.gson.Strictness;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
+import java.io.IOException;
+import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -11,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Shows the bytes of records: as text if they are UTF-8, else in base64. */
 public final class TextBytes {
+    private static final String BASE64 = "base64:";
+
     private TextBytes() {}
 
     /** Adds the bytes to a JSON object: under {@code name} if they are UTF-8, else under {@code nameBase64}. */
@@ -34,12 +41,34 @@ public final class TextBytes {
         }
         return decode(bytes)
                 .map(Json::write)
-                .orElseGet(() -> "base64:" + Base64.getEncoder().encodeToString(bytes));
+                .orElseGet(() -> BASE64 + Base64.getEncoder().encodeToString(bytes));
     }
 
-    /** The bytes as text with escapes for its control characters; or as {@code base64:...}. */
-    public static String unquoted(byte[] bytes) {
-        return decode(bytes).map(TextBytes::escaped).orElseGet(() -> quoted(bytes));
+    /** The bytes that {@link #quoted} shows so; empty if the text has another form. */
+    public static Optional<byte[]> fromQuoted(String shown) {
+        if (!shown.startsWith("\"")) {
+            return fromBase64(shown);
+        }
+        try (JsonReader json = new JsonReader(new StringReader(shown))) {
+            json.setStrictness(Strictness.STRICT);
+            String text = json.nextString();
+            return json.peek() == JsonToken.END_DOCUMENT
+                    ? Optional.of(text.getBytes(StandardCharsets.UTF_8))
+                    : Optional.empty();
+        } catch (IOException malformed) {
+            return Optional.empty();
+        }
+    }
+
+    /** The bytes of {@code base64:...}; empty if the text has another form. */
+    public static Optional<byte[]> fromBase64(String shown) {
+        try {
+            return shown.startsWith(BASE64)
+                    ? Optional.of(Base64.getDecoder().decode(shown.substring(BASE64.length())))
+                    : Optional.empty();
+        } catch (IllegalArgumentException malformed) {
+            return Optional.empty();
+        }
     }
 
     /** The text with escapes for its control characters, for output that does not pass a {@link Terminal}. */
@@ -52,7 +81,8 @@ public final class TextBytes {
         return text.replaceAll("\\p{Cc}", "?");
     }
 
-    private static Optional<String> decode(byte[] bytes) {
+    /** Empty if the bytes are not UTF-8. */
+    public static Optional<String> decode(byte[] bytes) {
         try {
             return Optional.of(StandardCharsets.UTF_8
                     .newDecoder()

@@ -51,6 +51,13 @@ abstract class AbstractReadVerb extends ClientVerb {
             description = "End before this offset, or before the first record that was appended at this time or later.")
     private @Nullable String until;
 
+    @Option(
+            names = "--by",
+            paramLabel = "append-time|timestamp",
+            description = "The time that --from, --until and -o wide mean: when the cluster took a record, or the"
+                    + " timestamp from its producer, as in Kafka. Default: append-time.")
+    private @Nullable String by;
+
     @Mixin
     private final RecordFilter filter = new RecordFilter();
 
@@ -97,13 +104,14 @@ abstract class AbstractReadVerb extends ClientVerb {
 
     final int read(PartitionTarget where, Position from, boolean follow) {
         KeySeparator separator = keySeparator == null ? null : new KeySeparator(keySeparator);
-        RecordPrinter printer = new RecordPrinter(terminal(), where.topic(), format, separator);
+        TimeKind time = by == null ? TimeKind.APPEND_TIME : TimeKind.parse(by);
+        RecordPrinter printer = new RecordPrinter(terminal(), where.topic(), format, separator, time);
         ReplicaChoice choice = replicas.choice(session.isGiven(), follow || group != null);
-        Selection selection = selection(from);
+        Selection selection = selection(from, time);
         if (group != null) {
-            if (last != null || until != null || !filter.isEmpty()) {
+            if (last != null || until != null || !filter.isEmpty() || time == TimeKind.TIMESTAMP) {
                 throw CliException.usage(
-                        "a group reads every record, so --group cannot have --last, --until, --key or --header",
+                        "a group reads every record, so --group cannot have --last, --until, --key, --header or --by timestamp",
                         "leave out --group to look at some records; quorate group reset moves the offsets");
             }
             readInGroup(group, where, from, follow, choice, printer);
@@ -123,6 +131,9 @@ abstract class AbstractReadVerb extends ClientVerb {
                     reader.follow(numbers.get(0));
                 }
             });
+            if (!follow && by == null && selection.hasTime() && !reader.printedAny()) {
+                terminal().error("no record found by append time; --by timestamp looks at the times from producers");
+            }
             if (!follow && replicas.namesFreshness()) {
                 partitions.tellStaleness();
             }
@@ -130,9 +141,9 @@ abstract class AbstractReadVerb extends ClientVerb {
         return ExitCode.OK;
     }
 
-    private Selection selection(Position from) {
+    private Selection selection(Position from, TimeKind time) {
         if (last == null) {
-            return new Selection(from, end(), OptionalInt.empty(), filter, limit);
+            return new Selection(from, end(), time, OptionalInt.empty(), filter, limit);
         }
         if (last < 0 || last > LastRecords.MAX_COUNT) {
             throw CliException.usage(
@@ -140,7 +151,7 @@ abstract class AbstractReadVerb extends ClientVerb {
                     "for more records, begin at an offset or a time with --from");
         }
         Position earliest = from instanceof Position.Latest ? Position.earliest() : from;
-        return new Selection(earliest, end(), OptionalInt.of(last), filter, limit);
+        return new Selection(earliest, end(), time, OptionalInt.of(last), filter, limit);
     }
 
     private Optional<Position> end() {

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.read;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.quorate.cli.data.TypedBytes;
+import io.quorate.cli.data.WideLine;
 import io.quorate.client.ReceivedRecord;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -17,13 +16,14 @@ final class RecordFilter {
     @Option(
             names = "--key",
             paramLabel = "KEY",
-            description = "Only records with this key. Repeat it for any of several.")
+            description =
+                    "Only records with this key: as text, as read prints it, or as hex:00ff. Repeat it for any of several.")
     private List<String> keys = List.of();
 
     @Option(
             names = {"-H", "--header"},
             paramLabel = "NAME[=VALUE]",
-            description = "Only records with this header. Repeat it to demand several.")
+            description = "Only records with this header; VALUE has the forms of --key. Repeat it to demand several.")
     private List<String> headers = List.of();
 
     boolean isEmpty() {
@@ -32,7 +32,7 @@ final class RecordFilter {
 
     Predicate<ReceivedRecord> predicate() {
         Set<ByteBuffer> wanted =
-                keys.stream().map(key -> ByteBuffer.wrap(key.getBytes(UTF_8))).collect(Collectors.toSet());
+                keys.stream().flatMap(key -> TypedBytes.readings(key).stream()).collect(Collectors.toSet());
         Predicate<ReceivedRecord> all = record -> wanted.isEmpty()
                 || record.key().map(ByteBuffer::wrap).filter(wanted::contains).isPresent();
         for (String header : headers) {
@@ -43,8 +43,10 @@ final class RecordFilter {
 
     private static Predicate<ReceivedRecord> having(String header) {
         String[] parts = header.split("=", 2);
-        byte[] value = parts.length == 1 ? null : parts[1].getBytes(UTF_8);
+        Set<ByteBuffer> values = parts.length == 1 ? Set.of() : TypedBytes.readings(parts[1]);
+        List<String> names = List.of(parts[0], WideLine.headerName(parts[0]));
         return record -> record.headers().stream()
-                .anyMatch(one -> one.name().equals(parts[0]) && (value == null || Arrays.equals(one.value(), value)));
+                .anyMatch(one -> names.contains(one.name())
+                        && (values.isEmpty() || values.contains(ByteBuffer.wrap(one.value()))));
     }
 }

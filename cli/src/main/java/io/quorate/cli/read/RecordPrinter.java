@@ -3,19 +3,15 @@ package io.quorate.cli.read;
 
 import io.quorate.cli.data.KeySeparator;
 import io.quorate.cli.data.LineEnd;
+import io.quorate.cli.data.WideLine;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Terminal;
 import io.quorate.cli.output.TextBytes;
 import io.quorate.client.LogRecord;
 import io.quorate.client.ReceivedRecord;
-import java.time.Instant;
-import java.time.ZoneId;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,22 +26,20 @@ final class RecordPrinter {
         JSON
     }
 
-    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern(
-                    "uuuu-MM-dd'T'HH:mm:ss.SSSXXX", Locale.ROOT)
-            .withZone(ZoneId.systemDefault());
-
     private final Terminal terminal;
     private final String topic;
     private final Format format;
     private final @Nullable KeySeparator keySeparator;
+    private final TimeKind time;
     private boolean owesNewline;
 
     /** @param keySeparator printed between key and value of a raw record; null: keys are not printed */
-    RecordPrinter(Terminal terminal, String topic, Format format, @Nullable KeySeparator keySeparator) {
+    RecordPrinter(Terminal terminal, String topic, Format format, @Nullable KeySeparator keySeparator, TimeKind time) {
         this.terminal = terminal;
         this.topic = topic;
         this.format = format;
         this.keySeparator = keySeparator;
+        this.time = time;
     }
 
     synchronized void print(ReceivedRecord record) {
@@ -54,7 +48,7 @@ final class RecordPrinter {
             return;
         }
         if (format == Format.WIDE) {
-            terminal.println(wide(record));
+            terminal.println(WideLine.format(topic, record, time.millisOf(record)));
             return;
         }
         if (owesNewline) {
@@ -66,20 +60,6 @@ final class RecordPrinter {
         if (!owesNewline) {
             terminal.write('\n');
         }
-    }
-
-    /** Five columns. No column has a tab or a line end of its own. */
-    private String wide(ReceivedRecord record) {
-        String headers = record.headers().stream()
-                .map(header -> TextBytes.escaped(header.name()) + "=" + TextBytes.quoted(header.value()))
-                .collect(Collectors.joining(" "));
-        return String.join(
-                "\t",
-                topic + "/" + record.partition() + "@" + record.offset(),
-                TIME.format(Instant.ofEpochMilli(record.appendTimeMillis())),
-                record.key().map(TextBytes::quoted).orElse("-"),
-                headers.isEmpty() ? "-" : headers,
-                record.hasValue() ? TextBytes.unquoted(record.value()) : "(no value)");
     }
 
     private Map<String, Object> json(ReceivedRecord record) {

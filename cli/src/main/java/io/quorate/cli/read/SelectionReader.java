@@ -27,12 +27,13 @@ final class SelectionReader {
     private final Terminal terminal;
     private final Outages outages;
     private long recordsLeft;
+    private boolean printedAny;
 
     SelectionReader(
             Partitions partitions, Selection selection, RecordPrinter printer, Terminal terminal, Duration timeout) {
         this.partitions = partitions;
         this.selection = selection;
-        this.filter = selection.filter().predicate();
+        this.filter = selection.predicate();
         this.printer = printer;
         this.terminal = terminal;
         this.outages = new Outages(terminal, timeout);
@@ -46,8 +47,12 @@ final class SelectionReader {
             numbers.forEach(partition -> ends.put(partition, partitions.offsetOf(partition, Position.latest())));
             printLast(ends);
         } else {
-            numbers.forEach(partition -> printRest(partition, selection.from()));
+            numbers.forEach(partition -> printRest(partition, selection.start()));
         }
+    }
+
+    boolean printedAny() {
+        return printedAny;
     }
 
     void follow(int partition) {
@@ -64,13 +69,15 @@ final class SelectionReader {
     }
 
     private ReaderConfig following() {
-        Position start = selection.last().isPresent() ? Position.latest() : selection.from();
+        Position start = selection.last().isPresent() ? Position.latest() : selection.start();
         return new ReaderConfig(start, selection.untilOffset(), readerLimit(), true);
     }
 
     /** A reader's own limit saves traffic, but it also counts the records that are not printed. */
     private long readerLimit() {
-        boolean printsAll = selection.filter().isEmpty() && selection.until().isEmpty();
+        boolean printsAll = selection.filter().isEmpty()
+                && selection.until().isEmpty()
+                && selection.start().equals(selection.from());
         return printsAll && selection.limit() > 0 ? recordsLeft : 0;
     }
 
@@ -87,7 +94,7 @@ final class SelectionReader {
                 return;
             }
             for (ReceivedRecord record : outages.poll(() -> partitions.pollOrTell(poll))) {
-                if (record.appendTimeMillis() < untilMillis && !print(record)) {
+                if (selection.time().millisOf(record) < untilMillis && !print(record)) {
                     return;
                 }
             }
@@ -103,7 +110,7 @@ final class SelectionReader {
     }
 
     private OptionalLong untilOffset(int partition) {
-        return selection.until().stream()
+        return selection.end().stream()
                 .mapToLong(end -> partitions.offsetOf(partition, end))
                 .findFirst();
     }
@@ -113,7 +120,7 @@ final class SelectionReader {
         LastRecords last = new LastRecords(partitions, selection.last().getAsInt(), filter);
         ends.forEach((partition, end) -> last.search(
                 partition,
-                partitions.offsetOf(partition, selection.from()),
+                partitions.offsetOf(partition, selection.start()),
                 Math.min(end, untilOffset(partition).orElse(end))));
         last.drainTo(this::print);
         terminal.flush();
@@ -124,6 +131,7 @@ final class SelectionReader {
         if (filter.test(record)) {
             printer.print(record);
             recordsLeft--;
+            printedAny = true;
         }
         return recordsLeft > 0;
     }
