@@ -41,6 +41,7 @@ import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.replication.hosting.ContradictedLogs;
 import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.node.replication.hosting.LeaderBalancer;
 import io.quorate.node.replication.hosting.LocalReplicas;
@@ -87,7 +88,7 @@ final class AdmittedNode {
 
     private enum State {
         ACTIVE,
-        /** The data directory is outdated, and the logs are being closed. */
+        /** The data directory or the registry's log is outdated, and the logs are being closed. */
         WITHDRAWING,
         WITHDRAWN
     }
@@ -108,6 +109,8 @@ final class AdmittedNode {
     private final PeerLiveness liveness;
     private final DiskWatch disk;
     private final JournalUpkeep journalUpkeep;
+    private final ContradictedLogs contradicted;
+    private final Runnable onRegistryGivenUp;
     private final LocalReplicas replicas;
     private final RegistryFollower follower;
     private final MetadataService metadata;
@@ -130,6 +133,7 @@ final class AdmittedNode {
      *
      * @param known has this node's admission number and the founders of the cluster
      * @param onEntriesMissing called with the evidence when a log lacks entries that this node has acknowledged
+     * @param onRegistryGivenUp called when the registry's log must be copied anew; see {@link #giveUpRegistry}
      * @throws ShortageException if disk space or files are short; the caller may try again
      * @throws UnreadableLogException if this release cannot read the registry
      */
@@ -146,7 +150,9 @@ final class AdmittedNode {
             PeerGuard guard,
             LocalSecurity security,
             NodeWarnings warnings,
-            Consumer<String> onEntriesMissing) {
+            Consumer<String> onEntriesMissing,
+            Runnable onRegistryGivenUp) {
+        this.onRegistryGivenUp = onRegistryGivenUp;
         this.settings = settings;
         this.loop = loop;
         this.stamps = stamps;
@@ -167,6 +173,7 @@ final class AdmittedNode {
                 seams.filesExecutor(),
                 settings.fileRoom());
         directories.startTermsAt(life.get().generation());
+        contradicted = directories.contradicted();
         GroupLog registryLog;
         try {
             earlier = EarlierLogs.find(seams.disk(), directory, directories);
@@ -182,8 +189,11 @@ final class AdmittedNode {
                 () -> registry().features().isOn(Feature.JOURNAL),
                 settings.scrub().isOn() ? settings.scrub().intervalMillis() : Long.MAX_VALUE);
 
-        AccessHistory history = AccessHistory.of(
-                registryLog, !settings.joins() && known.admission().getAsInt() == 0);
+        boolean isFounder = !settings.joins() && known.admission().getAsInt() == 0;
+        // A log that is copied anew does not show yet whether the cluster has users.
+        AccessHistory history = contradicted.has(GroupName.METADATA.groupId())
+                ? AccessHistory.UNKNOWN
+                : AccessHistory.of(registryLog, isFounder);
         time = ClusterClock.open(
                 loop,
                 seams.disk(),
@@ -193,9 +203,9 @@ final class AdmittedNode {
         FlightRecorder recorder = FlightRecorder.open(
                 loop, time, seams.disk(), directory.root(), settings.maxEventBytes(), background, seams.readExecutor());
         journal = new NodeJournal(loop, time, recorder, this::nameOf, this::offsetAt);
-        ReplicaObserver observer = new BothObservers(
-                seams.observer(),
-                new BothObservers(journal.observer(), new MissingEntries(loop, this::nameOf, onEntriesMissing)));
+        ReplicaObserver guards = new BothObservers(
+                new MissingEntries(loop, this::nameOf, onEntriesMissing), new GivenUpEntries(loop, this::copyAnew));
+        ReplicaObserver observer = new BothObservers(seams.observer(), new BothObservers(journal.observer(), guards));
 
         TurnScheduler turns = new TurnScheduler(loop, seams.flushExecutor());
         ticked = turns.ticked();
@@ -338,12 +348,14 @@ final class AdmittedNode {
 
     private MetadataService openRegistry(
             ReplicaContext context, GroupLog log, KnownPeers known, PeerGuard guard, Prng prng) {
-        Function<GroupLog, RaftCore> cores = recovered -> new RaftCore(
-                settings.raft(),
-                MemberId.of(settings.nodeId(), known.admission().getAsInt()),
-                recovered.membershipHistory(new Membership(known.founders())),
-                recovered.store().recovered(),
-                prng.split());
+        Function<GroupLog, RaftCore> cores = recovered -> contradicted.restrain(
+                GroupName.METADATA.groupId(),
+                new RaftCore(
+                        settings.raft(),
+                        MemberId.of(settings.nodeId(), known.admission().getAsInt()),
+                        recovered.membershipHistory(new Membership(known.founders())),
+                        recovered.store().recovered(),
+                        prng.split()));
         return new MetadataService(
                 loop,
                 time,
@@ -463,14 +475,43 @@ final class AdmittedNode {
     /** Closes all replicas, because the data directory is outdated. */
     void withdraw(String evidence) {
         journal.outdated(settings.nodeId(), evidence);
+        retire(() -> {});
+    }
+
+    private void copyAnew(long groupId) {
+        if (groupId == GroupName.METADATA.groupId()) {
+            onRegistryGivenUp.run();
+        } else {
+            replicas.copyAnew(groupId);
+        }
+    }
+
+    /**
+     * Closes all replicas, and lets the next {@code AdmittedNode} copy the registry's log anew. All parts have acted on
+     * the registry, so none of them can go back to an earlier state of it.
+     */
+    void giveUpRegistry(Runnable onClosed) {
+        long term = metadata.replica().core().term();
+        retire(() -> {
+            try {
+                contradicted.add(GroupName.METADATA.groupId(), term);
+            } catch (StorageException fault) {
+                LOG.warn("cannot set the registry's log aside, will try again: {}", fault.getMessage());
+            }
+            onClosed.run();
+        });
+    }
+
+    private void retire(Runnable onClosed) {
         state = State.WITHDRAWING;
         close(() -> {
+            onClosed.run();
             state = State.WITHDRAWN;
             afterWithdrawal.run();
         });
     }
 
-    /** True from the moment that {@link #withdraw} is called. */
+    /** True from the moment that {@link #withdraw} or {@link #giveUpRegistry} is called. */
     boolean isWithdrawn() {
         return state != State.ACTIVE;
     }

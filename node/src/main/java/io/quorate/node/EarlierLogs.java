@@ -40,7 +40,9 @@ final class EarlierLogs {
      * @throws StorageException if the disk fails
      */
     static EarlierLogs find(Disk disk, DataDirectory data, GroupDirectories directories) {
-        if (!GroupDirectories.exists(disk, data, GroupName.METADATA.groupId())) {
+        long registry = GroupName.METADATA.groupId();
+        if (!GroupDirectories.exists(disk, data, registry)
+                && !directories.contradicted().has(registry)) {
             // This node has never applied the registry, so it has deleted no log.
             return new EarlierLogs(new TreeSet<>(), true);
         }

@@ -61,7 +61,8 @@ import org.slf4j.LoggerFactory;
  *                                                                 └─it is from before a recovery────┘
  * </pre>
  *
- * <p>A node that has withdrawn is not admitted again while it runs. Event loop only.
+ * <p>A node that has withdrawn is not admitted again while it runs. One that copies the registry anew gets a new
+ * {@link AdmittedNode}. Event loop only.
  */
 final class StartedNode implements Transport.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(NodeRuntime.class);
@@ -326,7 +327,8 @@ final class StartedNode implements Transport.Receiver {
                     guard,
                     security,
                     warnings,
-                    this::onEntriesMissing);
+                    this::onEntriesMissing,
+                    this::onRegistryGivenUp);
             // Assigned first, because the contacts read the registry through this field while the node starts.
             admitted = node;
             node.start();
@@ -412,6 +414,21 @@ final class StartedNode implements Transport.Receiver {
             stamps.outdate();
             withdraw(node, candidacies.newRecognition(stamps, contacts), evidence);
         }
+    }
+
+    private void onRegistryGivenUp() {
+        AdmittedNode node = active();
+        if (node == null || stopping) {
+            return;
+        }
+        String why = "node " + settings.nodeId().value() + " copies the registry anew, because a restore or a recovery"
+                + " has gone on from an older copy";
+        api = new UnadmittedNode(settings, peers, security::view, warnings, () -> why, () -> false);
+        whyIsolated = Optional.empty();
+        node.giveUpRegistry(() -> timers.schedule(Job.OPEN_RETRY, OPEN_RETRY_MILLIS, () -> {
+            admitted = null;
+            openReplicas(() -> ifActive(next -> contacts.others().forEach(next::sendStatus)));
+        }));
     }
 
     /** Stops voting, acknowledging and serving, because peers know another state of this node than its directory has. */

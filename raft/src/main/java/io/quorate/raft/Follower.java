@@ -26,9 +26,12 @@ import java.util.OptionalLong;
 /**
  * Takes entries from the leader of the term, once there is one, and votes (paper §5.2, §5.3).
  *
- * <p>Invariant: up to {@code verifiedIndex} the log equals the log of the term's leader. At the start this is the
- * commit index (leader completeness, paper §5.4.3); each accepted append raises it. No correct leader of this term asks
- * to undo these entries, so a message that does is dropped.
+ * <p>Invariant: up to {@code verifiedIndex} the log equals the log of the term's leader. Each accepted append
+ * raises it. No correct leader of this term asks to undo these entries, so a message that does is dropped.
+ *
+ * <p>Every leader has the committed entries (paper §5.4.3), unless disks were restored from backups of different ages.
+ * So a follower vouches for them only after it has compared, and reports {@link RaftEvent.HistoryContradicted} if they
+ * differ.
  */
 final class Follower implements MemberRole {
     private final MemberCore core;
@@ -59,7 +62,6 @@ final class Follower implements MemberRole {
         this.outbox = core.outbox();
         this.timer = core.newElectionTimer();
         this.leader = leader;
-        this.verifiedIndex = log.commitIndex();
         this.reads = core.newForwardedReads();
     }
 
@@ -113,9 +115,42 @@ final class Follower implements MemberRole {
         core.reply(leading, new HeartbeatResponse(core.term(), HeartbeatResponse.NO_ROUND));
     }
 
-    /** Committed entries are in the log of every later leader (paper §5.4.3), so the commit index counts, too. */
+    /** The commit index counts too, if the leader of this term has written that entry. */
     private long verifiedIndex() {
-        return Math.max(verifiedIndex, log.commitIndex());
+        if (verifiedIndex < log.commitIndex() && log.idAt(log.commitIndex()).term() == core.term()) {
+            verifiedIndex = log.commitIndex();
+        }
+        return verifiedIndex;
+    }
+
+    /** Whether a log with this entry lacks an entry that is committed here. Terms never fall along a log. */
+    private boolean contradictsCommitted(EntryId id) {
+        if (id.index() > log.commitIndex()) {
+            return false;
+        }
+        long before = log.firstIndex() - 1;
+        return id.index() < before
+                ? id.term() > log.idAt(before).term()
+                : id.term() != log.idAt(id.index()).term();
+    }
+
+    /** False, and the message is dropped, if this entry of the leader shows another history. */
+    private boolean fitsCommitted(NodeId from, EntryId id) {
+        if (contradictsCommitted(id)) {
+            core.contradicted(from, "entry " + id + " contradicts committed " + log.idAt(log.commitIndex()));
+            return false;
+        }
+        return true;
+    }
+
+    /** Equal entries have equal predecessors (paper §5.3), so the last one that is committed here decides. */
+    private boolean fitsCommitted(NodeId from, AppendRequest request) {
+        EntryId previous = request.previous();
+        long covered = Math.min(log.commitIndex(), request.lastIndex()) - previous.index();
+        return fitsCommitted(from, previous)
+                && (covered <= 0
+                        || fitsCommitted(
+                                from, request.entries().get((int) covered - 1).id()));
     }
 
     private String describeSilence(NodeId of) {
@@ -270,6 +305,9 @@ final class Follower implements MemberRole {
             core.drop(from, flaw.get());
             return;
         }
+        if (!fitsCommitted(from, request)) {
+            return;
+        }
         EntryId previous = request.previous();
         if (!matches(previous)) {
             if (previous.index() <= verifiedIndex()) {
@@ -320,7 +358,7 @@ final class Follower implements MemberRole {
             return true;
         }
         LogEntry first = entries.get(firstNew);
-        if (first.index() <= verifiedIndex()) {
+        if (first.index() <= Math.max(verifiedIndex(), log.commitIndex())) {
             core.drop(from, "entry " + first.id() + " contradicts verified " + log.idAt(first.index()));
             return false;
         }
@@ -390,7 +428,9 @@ final class Follower implements MemberRole {
             return;
         }
         List<Long> requestIds = reads.answered(response.readId());
-        if (!response.granted()) {
+        // A read index that is applied here already would serve the read from entries that were never compared.
+        boolean isUncompared = response.index() <= log.commitIndex() && verifiedIndex() < log.commitIndex();
+        if (!response.granted() || isUncompared) {
             refuse(requestIds, ReadOutcome.Reason.NO_ANSWER, leader);
             return;
         }
@@ -419,6 +459,9 @@ final class Follower implements MemberRole {
             return;
         }
         EntryId last = piece.snapshot().last();
+        if (!fitsCommitted(from, last)) {
+            return;
+        }
         if (last.index() <= verifiedIndex() || holds(last)) {
             verifiedIndex = Math.max(verifiedIndex(), last.index());
             core.commitTo(last.index());
@@ -446,7 +489,7 @@ final class Follower implements MemberRole {
         if (!core.membership().isVoter(core.self())) {
             outbox.event(new RaftEvent.TransferDeclined(
                     core.term(), from, TransferFailure.NOT_A_VOTER, "it is not a voter"));
-        } else if (core.isHeldBack()) {
+        } else if (core.isHeldBack() || core.awaitsEntry()) {
             outbox.event(
                     new RaftEvent.TransferDeclined(core.term(), from, TransferFailure.HELD_BACK, "it is held back"));
         } else {

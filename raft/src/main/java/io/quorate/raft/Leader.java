@@ -556,7 +556,7 @@ final class Leader implements MemberRole {
 
     @Override
     public void onInstallSnapshot(NodeId from, InstallSnapshot piece) {
-        core.drop(from, "snapshot of a second leader of this term");
+        core.contradicted(from, "snapshot of a second leader of this term");
     }
 
     @Override
@@ -582,12 +582,12 @@ final class Leader implements MemberRole {
 
     @Override
     public void onAppendRequest(NodeId from, AppendRequest request) {
-        core.drop(from, "append of a second leader of this term");
+        core.contradicted(from, "append of a second leader of this term");
     }
 
     @Override
     public void onHeartbeat(NodeId from, Heartbeat heartbeat) {
-        core.drop(from, "heartbeat of a second leader of this term");
+        core.contradicted(from, "heartbeat of a second leader of this term");
     }
 
     @Override

@@ -54,6 +54,8 @@ final class MemberCore {
     private long reportedCommitIndex;
     /** See {@link RaftCore#holdBack}. */
     private boolean heldBack;
+    /** See {@link RaftCore#campaignOnlyWithEntryOf}. */
+    private long awaitedTerm;
     /** See {@link RaftCore#setCrowded}. */
     private boolean crowded;
     /** See {@link RaftCore#permitQuiescence}. */
@@ -134,7 +136,7 @@ final class MemberCore {
      * have to wait for that write, and no other member has seen this term yet.
      */
     boolean mayCampaign() {
-        return !pace.isWriting();
+        return !pace.isWriting() && !awaitsEntry();
     }
 
     private void notePersisted() {
@@ -178,6 +180,14 @@ final class MemberCore {
 
     void holdBack(boolean held) {
         heldBack = held;
+    }
+
+    void campaignOnlyWithEntryOf(long term) {
+        awaitedTerm = term;
+    }
+
+    boolean awaitsEntry() {
+        return awaitedTerm > 0 && log.last().term() < awaitedTerm;
     }
 
     ForwardedReads newForwardedReads() {
@@ -367,6 +377,13 @@ final class MemberCore {
 
     void drop(NodeId from, String reason) {
         outbox.event(new RaftEvent.MessageDropped(term(), from, reason));
+    }
+
+    /** Drops a message that shows another history than this member's. */
+    void contradicted(NodeId leader, String reason) {
+        drop(leader, reason);
+        EntryId own = role instanceof Leader ? log.last() : log.idAt(log.commitIndex());
+        outbox.event(new RaftEvent.HistoryContradicted(term(), leader, own, reason));
     }
 
     boolean hasOutputs() {

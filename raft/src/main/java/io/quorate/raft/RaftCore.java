@@ -223,6 +223,15 @@ public final class RaftCore {
     }
 
     /**
+     * Keeps this member from campaigning, even as an only voter, until its log has an entry of this term or a later one.
+     * This is for a member that copies its log anew: it passes through memberships that the group has long left. Call
+     * it before the first tick.
+     */
+    public void campaignOnlyWithEntryOf(long term) {
+        core.campaignOnlyWithEntryOf(term);
+    }
+
+    /**
      * Hands leadership to a follower. Once the follower has the whole log and this member has applied it, this leader
      * asks the follower to campaign. The group is without a leader for about one round trip.
      */

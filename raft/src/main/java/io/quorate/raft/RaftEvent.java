@@ -79,6 +79,15 @@ public sealed interface RaftEvent {
      */
     record AcknowledgedMissing(long term, NodeId leader, long acknowledged, long lastIndex) implements RaftEvent {}
 
+    /**
+     * The log of a leader cannot have the entries that this member has committed: the group has two histories. Raft
+     * never brings that about, but restored disks do. The message had no effect. The driver must stop using this member
+     * and its state machine.
+     *
+     * @param own the last entry that this member has committed; the last of its log, if it leads the same term itself
+     */
+    record HistoryContradicted(long term, NodeId leader, EntryId own, String reason) implements RaftEvent {}
+
     /** A peer has sent a message that no correct peer sends. It had no effect. */
     record MessageDropped(long term, NodeId from, String reason) implements RaftEvent {}
 }

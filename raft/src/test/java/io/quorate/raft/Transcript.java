@@ -78,6 +78,8 @@ final class Transcript {
         } else if (event instanceof RaftEvent.AcknowledgedMissing e) {
             return "has acknowledged up to " + e.acknowledged() + " to " + e.leader() + " and has up to "
                     + e.lastIndex();
+        } else if (event instanceof RaftEvent.HistoryContradicted e) {
+            return "has another history than " + e.leader() + " up to " + e.own();
         } else if (event instanceof RaftEvent.MessageDropped e) {
             return "drops a message of " + e.from() + ": " + e.reason();
         }

@@ -55,6 +55,7 @@ public final class GroupDirectories {
     private final Executor background;
     private final Journal journal;
     private final Tenures tenures;
+    private final ContradictedLogs contradicted;
     private final OpenLogs openLogs;
     /** How many replicas the node holds or is opening. */
     private volatile int replicas;
@@ -79,6 +80,7 @@ public final class GroupDirectories {
         this.config = config;
         this.background = background;
         this.tenures = new Tenures(self, this, new TenureFile(disk, dataDirectory.root()));
+        this.contradicted = new ContradictedLogs(disk, dataDirectory.root());
         WriteBuffer writeBuffer = WriteBuffer.of(disk, dataDirectory.root(), config, WriteBuffer.DEFAULT_BYTES);
         if (writeBuffer.blockBytes() > 1) {
             LOG.info("logs in {} are written directly, in blocks of {} bytes", root(), writeBuffer.blockBytes());
@@ -108,6 +110,11 @@ public final class GroupDirectories {
         return journal;
     }
 
+    /** The logs that are copied anew. */
+    public ContradictedLogs contradicted() {
+        return contradicted;
+    }
+
     /** Raises the term of each log that is opened from now on to at least this one. Raft may skip terms at any time. */
     public void startTermsAt(long term) {
         lowestTerm = term;
@@ -135,19 +142,23 @@ public final class GroupDirectories {
      * @throws StorageException if the disk fails
      */
     public LogStore open(long groupId) {
-        return open(groupId, groupId == GroupName.METADATA.groupId() ? withSegmentsOf(METADATA_SEGMENT_BYTES) : config);
+        return open(groupId, limitsOf(groupId), lowestTerm);
     }
 
-    private LogStore open(long groupId, LogStoreConfig limits) {
+    private LogStoreConfig limitsOf(long groupId) {
+        return groupId == GroupName.METADATA.groupId() ? withSegmentsOf(METADATA_SEGMENT_BYTES) : config;
+    }
+
+    private LogStore open(long groupId, LogStoreConfig limits, long term) {
         if (isBeingRemoved(disk, dataDirectory, groupId)) {
             remove(groupId);
         }
         LogStore store = openAsItIs(groupId, limits);
-        if (store.hardState().term() >= lowestTerm) {
+        if (store.hardState().term() >= term) {
             return store;
         }
         try (store) {
-            store.putHardState(new HardState(lowestTerm, Optional.empty()));
+            store.putHardState(new HardState(term, Optional.empty()));
             store.force();
         }
         // A replica starts from the state that the log had when it was opened.
@@ -200,11 +211,29 @@ public final class GroupDirectories {
      * @throws StorageException also if the log does not continue from the newest good snapshot
      */
     public GroupLog openGroup(long groupId) {
-        return read(open(groupId));
+        return read(groupId, limitsOf(groupId));
     }
 
-    private static GroupLog read(LogStore store) {
+    /** Each step can be repeated after a failure or a crash. */
+    private void replaceContradicted(long groupId, ContradictedLogs.Mark mark, LogStoreConfig limits) {
+        contradicted.force();
+        if (mark.term() < lowestTerm && !journal.isBeingSetAside(groupId)) {
+            // After a further restore or recovery, this log may be the one that counts.
+            contradicted.forget(groupId);
+        } else if (!mark.isReplaced()) {
+            if (hasLog(groupId) || journal.isBeingSetAside(groupId)) {
+                tenures.setAside(groupId, "a restore or a recovery has gone on from an older copy");
+            }
+            open(groupId, limits, mark.term()).close();
+            contradicted.onReplaced(groupId, mark);
+        }
+    }
+
+    private GroupLog read(long groupId, LogStoreConfig limits) {
+        contradicted.find(groupId).ifPresent(mark -> replaceContradicted(groupId, mark, limits));
+        LogStore store = open(groupId, limits, lowestTerm);
         try {
+            contradicted.onOpened(groupId, store.recovered().terms().last());
             return GroupLog.of(store);
         } catch (StorageException unusable) {
             store.close();
@@ -217,7 +246,7 @@ public final class GroupDirectories {
         OptionalInt own = InternalTopic.named(name.topic())
                 .map(InternalTopic::maxSegmentBytes)
                 .orElse(OptionalInt.empty());
-        return read(open(name.groupId(), own.isPresent() ? withSegmentsOf(own.getAsInt()) : config.asOneOf(replicas)));
+        return read(name.groupId(), own.isPresent() ? withSegmentsOf(own.getAsInt()) : config.asOneOf(replicas));
     }
 
     /** The tenures that decide whether a partition's log is opened, removed or set aside. */

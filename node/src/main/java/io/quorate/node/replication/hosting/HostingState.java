@@ -12,7 +12,8 @@ package io.quorate.node.replication.hosting;
  *                └───────► Abandoned ────► Ending ──► log and directory removed
  * </pre>
  *
- * <p>If a replica is {@code Unusable} because of an error that can pass, a later housekeeping opens it again.
+ * <p>If a replica is {@code Unusable} because of an error that can pass, a later housekeeping opens it again. A
+ * replica that copies its log anew goes from {@code Open} back to {@code Opening}.
  */
 sealed interface HostingState {
     /**

@@ -176,15 +176,39 @@ public final class LocalReplicas {
     }
 
     private void open(ReplicaSlot slot) {
-        Wanted wanted = slot.wanted;
         slot.state = new HostingState.Opening(slot.failure());
         openingOrClosing++;
+        load(slot, () -> {});
+    }
+
+    /** Sets the log of a replica aside, and starts it again with an empty one; see {@link ContradictedLogs}. */
+    public void copyAnew(long groupId) {
+        ReplicaSlot slot = slots.get(groupId);
+        if (stopped || slot == null) {
+            return;
+        }
+        slot.replica().filter(hosted -> hosted.replica().hasFailed()).ifPresent(hosted -> {
+            long term = hosted.replica().core().term();
+            slot.state = new HostingState.Opening("");
+            openingOrClosing++;
+            hosted.stop(
+                    PartitionRefusals.opening(slot.wanted.name()),
+                    () -> load(slot, () -> directories.contradicted().add(groupId, term)));
+        });
+    }
+
+    /** @param first runs on the same thread, before the log is opened */
+    private void load(ReplicaSlot slot, Runnable first) {
+        Wanted wanted = slot.wanted;
         context.loop()
                 .offload(
                         queues.of(slot.wanted.name().groupId()),
-                        () -> directories
-                                .tenures()
-                                .open(wanted.name(), MemberId.tenure(wanted.member()), wanted.founders()),
+                        () -> {
+                            first.run();
+                            return directories
+                                    .tenures()
+                                    .open(wanted.name(), MemberId.tenure(wanted.member()), wanted.founders());
+                        },
                         log -> log.ifPresentOrElse(found -> onOpened(slot, found), () -> onOver(slot)),
                         fault -> onUnusable(slot, fault));
     }
@@ -229,13 +253,16 @@ public final class LocalReplicas {
 
     /** @throws UnreadableLogException if this release cannot read the log */
     private HostedReplica begin(ReplicaSlot slot, GroupLog log) {
-        Function<GroupLog, RaftCore> cores = recovered -> new RaftCore(
-                context.raft(),
-                slot.wanted.member(),
-                recovered.membershipHistory(slot.wanted.founders()),
-                recovered.store().recovered(),
-                prng.split());
         GroupName name = slot.wanted.name();
+        Function<GroupLog, RaftCore> cores = recovered -> {
+            RaftCore core = new RaftCore(
+                    context.raft(),
+                    slot.wanted.member(),
+                    recovered.membershipHistory(slot.wanted.founders()),
+                    recovered.store().recovered(),
+                    prng.split());
+            return directories.contradicted().restrain(name.groupId(), core);
+        };
         return switch (InternalTopic.replicaOf(name.topic())) {
             case PARTITION ->
                 new HostedPartition(new PartitionReplica(context, name, log, cores, slot.wanted.settings()));

@@ -141,6 +141,7 @@ final class Tenures {
             record(groupId, new Tenure(tenure, true));
         }
         directories.remove(groupId);
+        directories.contradicted().forget(groupId);
         return true;
     }
 
@@ -148,6 +149,7 @@ final class Tenures {
     void delete(long groupId) {
         inFirstTenure.remove(groupId);
         directories.remove(groupId);
+        directories.contradicted().forget(groupId);
         files.forget(groupId);
     }
 
@@ -207,7 +209,7 @@ final class Tenures {
         inFirstTenure.remove(groupId);
     }
 
-    private void setAside(long groupId, String why) {
+    void setAside(long groupId, String why) {
         Path kept = directories.journal().setAside(groupId);
         String message = why + "; " + DirectoryAdvice.dumpSetAside(kept)
                 + " prints its records; it is not needed once the partition has all its records";

@@ -221,7 +221,8 @@ final class PartitionReads {
 
     /** Whether this replica may answer from its present state, without a word from another node. */
     private boolean isMet(Demand demand) {
-        if (history.lacksBreakAfter(demand.from().lastGeneration())
+        if (replica.mayBeGivenUp()
+                || history.lacksBreakAfter(demand.from().lastGeneration())
                 || history.lacksBreakAfter(demand.sessionGeneration())) {
             return false;
         }

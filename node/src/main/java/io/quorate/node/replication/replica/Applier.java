@@ -2,6 +2,7 @@
 package io.quorate.node.replication.replica;
 
 import io.quorate.logstore.ShortageException;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
@@ -46,6 +47,9 @@ final class Applier {
     /** The index of {@link #applied}. Every turn needs it. */
     private long appliedIndex;
 
+    /** Whether the state is still that of the snapshot from which the replica has started. */
+    private boolean isAsOpened;
+
     private long committedIndex;
     private boolean reading;
     /** Append time of the first records in the segment of the last applied entry; 0 if it has none. */
@@ -73,6 +77,7 @@ final class Applier {
         this.snapshots = snapshots;
         this.applied = applied;
         this.appliedIndex = applied.index();
+        this.isAsOpened = appliedIndex > 0;
     }
 
     long appliedIndex() {
@@ -82,6 +87,14 @@ final class Applier {
     /** The last applied entry. */
     EntryId applied() {
         return applied;
+    }
+
+    /**
+     * Whether the state is from before a break, and no leader has confirmed it yet. The group may have gone on from an
+     * older copy. Any further entry is applied only after the logs were compared.
+     */
+    boolean mayBeGivenUp() {
+        return isAsOpened && Breaks.lieBetween(applied.term(), replica.core().term());
     }
 
     /** Starts over for a new core, which knows only this index to be committed. */
@@ -145,6 +158,7 @@ final class Applier {
     private void advanceTo(EntryId last) {
         applied = last;
         appliedIndex = last.index();
+        isAsOpened = false;
     }
 
     /** Notes that all entries up to this index are committed, and durable on this node. */

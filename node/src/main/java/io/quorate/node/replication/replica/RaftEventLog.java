@@ -34,6 +34,10 @@ final class RaftEventLog {
                 fault.getMessage());
     }
 
+    void superseded(String why) {
+        LOG.warn("{} on {}: {}", name, self, why);
+    }
+
     /** The leader sends entries that this release cannot read. */
     void stuck(RuntimeException why) {
         LOG.error("{} on {}: the replica acknowledges nothing more: {}", name, self, why.getMessage());

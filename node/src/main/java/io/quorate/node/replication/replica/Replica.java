@@ -268,6 +268,11 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         return applier.applied();
     }
 
+    /** See {@link Applier#mayBeGivenUp}. */
+    public boolean mayBeGivenUp() {
+        return applier.mayBeGivenUp();
+    }
+
     /** All work on the log outside the flush thread goes through this. */
     public LogAccess access() {
         return access;
@@ -502,6 +507,8 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         context.observer().onRaftEvent(name.groupId(), event);
         if (event instanceof RaftEvent.TransferAborted) {
             listener.onLeaderSettled();
+        } else if (event instanceof RaftEvent.HistoryContradicted contradicted) {
+            health.onContradicted(new Contradiction(contradicted));
         }
     }
 

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 
 /**
  * Decides whether a replica runs. Damage puts it in quarantine until {@link RepairDesk} has repaired its log. A disk
- * fault or a bug fails it. Event loop only.
+ * fault, a bug or a {@link Contradiction} fails it. Event loop only.
  */
 public final class ReplicaHealth {
     private static final long SHORTAGE_PAUSE_NANOS = 200_000_000;
@@ -28,7 +28,7 @@ public final class ReplicaHealth {
      *
      * <pre>
      *   RUNNING ──damage──► QUARANTINED ──repaired──► RUNNING, with a new core
-     *   RUNNING, QUARANTINED ──disk fault, bug──► FAILED
+     *   RUNNING, QUARANTINED ──disk fault, bug, contradiction──► FAILED
      *   any state ──stop──► STOPPED
      * </pre>
      */
@@ -238,12 +238,31 @@ public final class ReplicaHealth {
         fail(fault, String.valueOf(fault.getMessage()));
     }
 
+    /** Ends the replica. Across a break, the node starts another one with an empty log. */
+    void onContradicted(Contradiction contradiction) {
+        if (state != State.RUNNING) {
+            return;
+        }
+        String why = contradiction.describe(context.self());
+        if (contradiction.isAcrossBreak()) {
+            log.superseded(why);
+            halt(why);
+            replica.end();
+        } else {
+            fail(new IllegalStateException(why));
+        }
+    }
+
     private void fail(Throwable fault, String why) {
+        halt(why);
+        context.observer().onFailed(replica.name().groupId(), fault);
+        replica.end();
+    }
+
+    private void halt(String why) {
         enter(State.FAILED);
         replica.stopTicks();
         failure = why;
         replica.discardWrites();
-        context.observer().onFailed(replica.name().groupId(), fault);
-        replica.end();
     }
 }

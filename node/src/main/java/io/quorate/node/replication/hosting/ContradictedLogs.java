@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.hosting;
+
+import io.quorate.logstore.StorageException;
+import io.quorate.logstore.io.Disk;
+import io.quorate.node.api.Breaks;
+import io.quorate.raft.RaftCore;
+import io.quorate.raft.log.EntryId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Remembers the logs that are copied anew, because a restore or a recovery has gone on without their committed entries.
+ * The replica stays the same member with an empty log. Two rules make that safe, also across a crash:
+ *
+ * <ul>
+ *   <li>The new log begins in a later term than the old one ended in. So the member votes in no term twice, and no
+ *       leader remembers its acknowledgements.
+ *   <li>The member does not campaign until its log has reached the break. Before that, the log may name voters that the
+ *       group has long replaced, or this member as the only one.
+ * </ul>
+ *
+ * <p>Each such log has an empty file in the directory {@code contradicted}:
+ *
+ * <pre>
+ *   GROUP-TERM.old   the old log is still to be set aside
+ *   GROUP-TERM.new   the new log exists, and has that term
+ * </pre>
+ *
+ * <p>Changes block; one call at a time for each group.
+ */
+public final class ContradictedLogs {
+    private static final String DIRECTORY = "contradicted";
+    private static final Pattern NAME = Pattern.compile("([0-9]{1,18})-([0-9]{1,18})\\.(old|new)");
+
+    /** @param term the term in which the new log begins */
+    record Mark(long term, boolean isReplaced) {}
+
+    private final Disk disk;
+    private final Path directory;
+    private final Map<Long, Mark> marks = Collections.synchronizedMap(new TreeMap<>());
+
+    /** @throws StorageException if the disk fails */
+    ContradictedLogs(Disk disk, Path dataDirectory) {
+        this.disk = disk;
+        this.directory = dataDirectory.resolve(DIRECTORY);
+        try {
+            for (String name : disk.list(directory)) {
+                Matcher parts = NAME.matcher(name);
+                if (parts.matches()) {
+                    marks.put(
+                            Long.parseLong(parts.group(1)),
+                            new Mark(
+                                    Long.parseLong(parts.group(2)),
+                                    parts.group(3).equals("new")));
+                }
+            }
+        } catch (IOException e) {
+            throw StorageException.of(directory, "cannot be listed", e);
+        }
+    }
+
+    /**
+     * Durably decides that a closed log is set aside when it is opened next.
+     *
+     * @param term the last term of its replica
+     * @throws StorageException if the disk fails or is full
+     */
+    public void add(long groupId, long term) {
+        put(groupId, new Mark(term + 1, false));
+    }
+
+    /** Whether the group's log is copied anew. Does not block. */
+    public boolean has(long groupId) {
+        return marks.containsKey(groupId);
+    }
+
+    /** Keeps the core of a log that is copied anew from campaigning too early. Does not block. */
+    public RaftCore restrain(long groupId, RaftCore core) {
+        find(groupId).ifPresent(mark -> core.campaignOnlyWithEntryOf(firstTermSinceBreak(mark)));
+        return core;
+    }
+
+    /** The lowest term that no break separates from the mark; see {@link Breaks#lieBetween}. */
+    private static long firstTermSinceBreak(Mark mark) {
+        return mark.term() - Breaks.JUMP / 2 + 1;
+    }
+
+    Optional<Mark> find(long groupId) {
+        return Optional.ofNullable(marks.get(groupId));
+    }
+
+    void onReplaced(long groupId, Mark mark) {
+        put(groupId, new Mark(mark.term(), true));
+    }
+
+    /** Forgets a log that has reached the break. */
+    void onOpened(long groupId, EntryId last) {
+        if (find(groupId)
+                .filter(mark -> last.term() >= firstTermSinceBreak(mark))
+                .isPresent()) {
+            forget(groupId);
+        }
+    }
+
+    void forget(long groupId) {
+        find(groupId).map(mark -> path(groupId, mark)).ifPresent(path -> {
+            try {
+                disk.delete(path);
+                marks.remove(groupId);
+                disk.forceDirectory(directory);
+            } catch (IOException e) {
+                throw StorageException.of(path, "cannot be removed", e);
+            }
+        });
+    }
+
+    private void put(long groupId, Mark mark) {
+        Path path = path(groupId, mark);
+        Optional<Mark> before = find(groupId);
+        try {
+            if (before.isPresent()) {
+                disk.rename(path(groupId, before.get()), path);
+            } else {
+                disk.createDirectories(directory);
+                disk.create(path).close();
+            }
+            marks.put(groupId, mark);
+            disk.forceDirectory(directory);
+        } catch (IOException e) {
+            throw StorageException.of(path, "cannot be written", e);
+        }
+    }
+
+    /** A failed change may have left a name that a crash would undo. */
+    void force() {
+        try {
+            disk.forceDirectory(directory);
+        } catch (IOException e) {
+            throw StorageException.of(directory, "cannot be forced", e);
+        }
+    }
+
+    private Path path(long groupId, Mark mark) {
+        return directory.resolve(groupId + "-" + mark.term() + (mark.isReplaced() ? ".new" : ".old"));
+    }
+}

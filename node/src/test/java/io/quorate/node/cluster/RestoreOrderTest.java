@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.log.Payload;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@DisplayName("The newest copy of a rolling backup, if the two older ones have gone on without it")
+class RestoreOrderTest {
+    private static final TopicPartition T0 = new TopicPartition("t", 0);
+    private static final Path SET_ASIDE = Path.of("/data/set-aside");
+
+    private final VirtualCluster cluster = VirtualCluster.started(3);
+    private final VirtualNode newest = cluster.node(3);
+    private final List<SimulatedDisk> backups = new ArrayList<>();
+
+    private void append(String text, int count) {
+        IntStream.range(0, count).forEach(number -> cluster.append(T0, VirtualCluster.plain(text + number)));
+    }
+
+    private void backUp(int node) {
+        cluster.run(1_000);
+        AtomicBoolean stopped = new AtomicBoolean();
+        cluster.node(node).stop(() -> stopped.set(true));
+        cluster.await("node " + node + " to stop", stopped::get);
+        cluster.node(node).kill();
+        backups.add(cluster.node(node).backup());
+        cluster.node(node).start();
+        cluster.awaitReady();
+    }
+
+    private void restoreOlderFirst(Runnable beforeLastCopy) {
+        append("early", 3);
+        backUp(1);
+        backUp(2);
+        beforeLastCopy.run();
+        backUp(3);
+        cluster.all().forEach(VirtualNode::kill);
+        for (VirtualNode node : cluster.all()) {
+            node.restore(backups.get(node.id().value() - 1));
+            node.adopt();
+        }
+        cluster.node(1).start();
+        cluster.node(2).start();
+        cluster.await("the older copies to serve", () -> cluster.node(1).api().isReady());
+    }
+
+    /** Fills more than a segment, so that the replicas take a snapshot. */
+    private void appendSegment() {
+        append("x".repeat(50_000), 8);
+    }
+
+    private VirtualCluster.Collected read(VirtualNode node, ReadConsistency consistency) {
+        return cluster.read(
+                node, T0, new ReadSpec(new ReadSpec.From.Offset(0), OptionalLong.empty(), 0, false, consistency));
+    }
+
+    private boolean hasApplied(VirtualNode node, long records) {
+        return node.api().isReady()
+                && node.api().view().localGroups().stream()
+                        .anyMatch(group -> group.topic().equals("t") && group.highWatermark() == records);
+    }
+
+    private void assertFullReplica(int records) {
+        cluster.await("node 3 to have the new history", () -> hasApplied(newest, records));
+        List<Payload> expected =
+                read(cluster.leader(T0), ReadConsistency.LEADER).batches();
+        assertEquals(
+                expected, read(newest, ReadConsistency.LINEARIZABLE_ANY_REPLICA).batches());
+        cluster.node(1).kill();
+        append("last", 1);
+        cluster.await("node 3 to be part of the majority", () -> hasApplied(newest, records + 1));
+    }
+
+    @ParameterizedTest(name = "{0} records after the restore")
+    @ValueSource(ints = {1, 30})
+    @DisplayName("sets its log aside and copies anew, whether the leader's log is shorter or longer")
+    void copiesAnew(int after) {
+        cluster.topic("t");
+        restoreOlderFirst(this::appendSegment);
+        append("after", after);
+
+        newest.start();
+
+        assertFullReplica(3 + after);
+        assertEquals(1, newest.disk().list(SET_ASIDE).size());
+    }
+
+    @ParameterizedTest(name = "after {0} ms")
+    @ValueSource(ints = {0, 1, 2, 3, 5, 8, 13, 21, 34})
+    @DisplayName("finishes that after a power failure")
+    void crashesMeanwhile(int millis) {
+        cluster.topic("t");
+        restoreOlderFirst(this::appendSegment);
+        append("after", 2);
+        newest.start();
+        newest.slowDisk(1_000_000);
+        cluster.await("the copy to begin", () -> newest.disk().exists(Path.of("/data/contradicted")));
+        cluster.run(millis);
+
+        newest.crash();
+        newest.start();
+
+        assertFullReplica(5);
+    }
+
+    @Test
+    @DisplayName("serves not even a local read while the partition has no leader to compare with")
+    void servesNoReadBefore() {
+        cluster.topic("t");
+        restoreOlderFirst(this::appendSegment);
+        long groupId = cluster.leader(T0).api().view().localGroups().stream()
+                .filter(group -> group.topic().equals("t"))
+                .findFirst()
+                .orElseThrow()
+                .groupId();
+        cluster.network()
+                .drop((from, message) -> message instanceof PeerMessage.ForGroup raft && raft.groupId() == groupId);
+        newest.start();
+        cluster.await("node 3 to open its replica", () -> newest.api().isReady() && !newest.api().view().localGroups().isEmpty());
+
+        VirtualCluster.Collected local = read(newest, ReadConsistency.LOCAL);
+
+        assertEquals(List.of(), local.entries);
+        assertNotNull(local.refusal);
+    }
+
+    @Test
+    @DisplayName("does not elect itself with its empty log, although it was the only replica at first")
+    void onlyFounder() {
+        cluster.create("other", 2, 1, 0).value();
+        cluster.create("t", 1, 1, 0).value();
+        assertEquals(newest, cluster.leader(T0));
+        cluster.alter("t", TopicSettings.Change.NONE, 0, 3).value();
+        cluster.run(3_000);
+        restoreOlderFirst(this::appendSegment);
+        append("after", 2);
+
+        newest.start();
+
+        assertFullReplica(5);
+    }
+
+    @Test
+    @DisplayName("copies the registry anew, and forgets the topics that only its own registry had")
+    void registry() {
+        cluster.topic("t");
+        restoreOlderFirst(() -> {
+            cluster.topic("given-up");
+            fillRegistry();
+        });
+        append("after", 2);
+        cluster.topic("later");
+
+        newest.start();
+
+        cluster.await("node 3 to know the new topic", () -> topicsOf(newest).contains("later"));
+        assertFalse(topicsOf(newest).contains("given-up"));
+        assertTrue(newest.disk().list(SET_ASIDE).contains("group-0-1"));
+        assertFullReplica(5);
+        cluster.topic("with-node-3");
+    }
+
+    /** Changes a topic until node 3 has a snapshot of the registry. */
+    private void fillRegistry() {
+        Path registry = Path.of("/data/groups/0");
+        for (long change = 0; newest.disk().list(registry).stream().noneMatch(file -> file.endsWith(".snapshot")); change++) {
+            cluster.alter("given-up", TopicSettings.Change.NONE.with(TopicSetting.MAX_BATCH_BYTES, 10_000 + change), 0)
+                    .value();
+        }
+    }
+
+    private static List<String> topicsOf(VirtualNode node) {
+        return node.api().view().topics().stream().map(ClusterView.TopicView::name).toList();
+    }
+}
