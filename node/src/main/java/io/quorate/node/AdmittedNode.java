@@ -28,6 +28,7 @@ import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.cluster.report.CaughtUpCheck;
 import io.quorate.node.cluster.report.Sources;
+import io.quorate.node.cluster.report.TroubleSurvey;
 import io.quorate.node.cluster.security.runtime.AccessHistory;
 import io.quorate.node.cluster.security.runtime.LocalSecurity;
 import io.quorate.node.cluster.security.runtime.SecurityDuties;
@@ -272,10 +273,6 @@ final class AdmittedNode {
                 seams.transport()::requireFeatureLevel,
                 earlier,
                 this::afterRegistryChanged);
-        metadata = openRegistry(context, registryLog, known, guard, seams.prng());
-        metadata.startGroupIdsAt(() -> life.get().groupId());
-
-        all = new AllReplicas(metadata, replicas);
         questions = new Questions(
                 self,
                 loop,
@@ -283,6 +280,10 @@ final class AdmittedNode {
                 locator::leaderOf,
                 seams.prng(),
                 (long) settings.tickMillis() * settings.raft().electionTimeoutTicks());
+        metadata = openRegistry(context, registryLog, known, contacts, guard, seams.prng());
+        metadata.startGroupIdsAt(() -> life.get().groupId());
+
+        all = new AllReplicas(metadata, replicas);
         groups = new ConsumerGroups(
                 context,
                 settings.clientAddress(),
@@ -347,7 +348,7 @@ final class AdmittedNode {
     }
 
     private MetadataService openRegistry(
-            ReplicaContext context, GroupLog log, KnownPeers known, PeerGuard guard, Prng prng) {
+            ReplicaContext context, GroupLog log, KnownPeers known, Contacts contacts, PeerGuard guard, Prng prng) {
         Function<GroupLog, RaftCore> cores = recovered -> contradicted.restrain(
                 GroupName.METADATA.groupId(),
                 new RaftCore(
@@ -363,6 +364,8 @@ final class AdmittedNode {
                 disk.space(),
                 peers,
                 node -> peers.isUp(node) ? guard.asking(node) : Optional.empty(),
+                contacts::firstDisk,
+                new TroubleSurvey(loop.clock(), questions),
                 prng.split(),
                 settings.maxTopicBatchBytes(),
                 settings.replaceVoterAfterMillis(),

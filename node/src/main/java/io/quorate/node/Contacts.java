@@ -89,6 +89,14 @@ final class Contacts {
                         found.admission(), found.incarnation(), found.state() == NodeRecord.State.REMOVED));
     }
 
+    /** Returns the disk id with which this node has met a founder; 0 if it has not. */
+    long firstDisk(NodeId node) {
+        return Optional.ofNullable(records.durable().nodes().get(node))
+                .filter(known -> known.admission() == 0)
+                .map(KnownPeers.Known::incarnation)
+                .orElse(0L);
+    }
+
     /** Returns the active members that the configuration does not name. */
     List<NodeId> unconfigured() {
         return registered.get().values().stream()

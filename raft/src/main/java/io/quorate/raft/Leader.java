@@ -389,14 +389,17 @@ final class Leader implements MemberRole {
         if (log.commitIndex() < startIndex) {
             return;
         }
-        Optional<Membership> step =
-                change.nextStep(node -> replication.find(node).orElseThrow().matchIndex());
+        Optional<Membership> step = change.nextStep(this::matchIndex, this::answers);
         if (step.isPresent()) {
             append(EntryType.MEMBERSHIP, 0, 0, step.get().encode());
         } else if (!core.membership().isVoter(core.self()) && core.memberships().currentIndex() <= log.commitIndex()) {
             askSuccessor(FollowerProgress::isReplicating);
             core.becomeFollower(core.term(), Optional.empty(), FollowerCause.NOT_A_VOTER, "is not a voter any more");
         }
+    }
+
+    private boolean answers(NodeId member) {
+        return member.equals(core.self()) || !replication.progressOf(member).isAbsent();
     }
 
     /**

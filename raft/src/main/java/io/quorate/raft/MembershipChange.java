@@ -5,6 +5,7 @@ import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
@@ -12,8 +13,12 @@ import java.util.function.ToLongFunction;
  * until it is committed.
  *
  * <pre>
- *   voters A --new ones become learners--> A, learners --they have caught up--> A and B joint --> B      (paper §6)
+ *   voters A --announcement--> A, new ones as learners --B is ready--> A and B joint --> B      (paper §6)
  * </pre>
+ *
+ * <p>From the joint entry on, nothing is committed without a majority of B, not even a way back. So B is ready only
+ * when its new members have caught up, and a majority of B has just written the announcement. That also holds if no
+ * member is new: in an idle group, a member whose disk hangs has all entries and answers every heartbeat.
  *
  * <p>Every leader takes the last step, even if an earlier leader began the change. Only the leader that was asked for
  * the change takes the other steps; under a new leader, learners stay learners. Belongs to one leadership.
@@ -31,6 +36,13 @@ final class MembershipChange {
 
     private int ticksSinceMark;
 
+    /** Index of the latest announcement of the target; 0 before the first. */
+    private long announcedIndex;
+
+    private long ticksSinceAnnouncement;
+    /** For how long an announcement proves that the disks which have written it work. */
+    private long proofTicks;
+
     /** @param startIndex index of the first entry of this leadership */
     MembershipChange(MemberCore core, long startIndex) {
         this.core = core;
@@ -38,6 +50,7 @@ final class MembershipChange {
     }
 
     void onTick() {
+        ticksSinceAnnouncement++;
         ticksSinceMark++;
         if (ticksSinceMark >= core.config().heartbeatTicks()) {
             ticksSinceMark = 0;
@@ -47,7 +60,7 @@ final class MembershipChange {
     }
 
     /**
-     * Whether a new member may become a voter. Under load it always lacks the newest entries, so it is measured by what
+     * Whether a member keeps up with the log. Under load it always lacks the newest entries, so it is measured by what
      * was committed a moment ago.
      */
     private boolean hasCaughtUp(long matchIndex) {
@@ -55,8 +68,8 @@ final class MembershipChange {
     }
 
     /**
-     * Whether a step is not committed yet, or the membership is joint. While learners catch up no change is under way:
-     * a new request may replace the present one.
+     * Whether a step is not committed yet, or the membership is joint. Until the new voters are ready no change is
+     * under way: a new request may replace the present one.
      */
     boolean isUnderWay() {
         return core.membership().isJoint()
@@ -64,6 +77,10 @@ final class MembershipChange {
     }
 
     void begin(Membership wanted) {
+        if (target.filter(asked -> asked.voters().equals(wanted.voters())).isEmpty()) {
+            announcedIndex = 0;
+            proofTicks = core.config().electionTimeoutTicks();
+        }
         target = Optional.of(wanted);
     }
 
@@ -71,8 +88,9 @@ final class MembershipChange {
      * The next step, if there is one and it may be taken; empty if not.
      *
      * @param matchIndex up to which index a member is known to have the log durably
+     * @param answers whether the leader is in contact with a member
      */
-    Optional<Membership> nextStep(ToLongFunction<NodeId> matchIndex) {
+    Optional<Membership> nextStep(ToLongFunction<NodeId> matchIndex, Predicate<NodeId> answers) {
         Membership current = core.membership();
         if (core.memberships().currentIndex() > core.log().commitIndex()) {
             return Optional.empty();
@@ -93,16 +111,31 @@ final class MembershipChange {
         }
         List<NodeId> newcomers = new ArrayList<>(wanted.voters());
         newcomers.removeAll(current.voters());
-        if (!current.learners().containsAll(newcomers)) {
-            List<NodeId> learners = new ArrayList<>(current.learners());
-            learners.addAll(newcomers);
-            return Optional.of(new Membership(current.voters(), List.of(), learners, wanted.version()));
+        if (announcedIndex == 0 || !current.learners().containsAll(newcomers)) {
+            return Optional.of(announce(newcomers, wanted.version()));
         }
-        if (!newcomers.stream().allMatch(node -> hasCaughtUp(matchIndex.applyAsLong(node)))) {
+        Predicate<NodeId> keepsUp = node -> hasCaughtUp(matchIndex.applyAsLong(node));
+        Predicate<NodeId> writes = node -> matchIndex.applyAsLong(node) >= announcedIndex;
+        if (!newcomers.stream().allMatch(keepsUp)
+                || !wanted.hasQuorum(keepsUp.and(writes).and(answers))) {
             return Optional.empty();
+        }
+        if (ticksSinceAnnouncement > proofTicks) {
+            // A disk may have failed since it wrote. The next proof lasts longer, so that slow disks get through too.
+            proofTicks = 2 * ticksSinceAnnouncement;
+            return Optional.of(announce(newcomers, wanted.version()));
         }
         List<NodeId> learners = new ArrayList<>(wanted.learners());
         learners.removeAll(current.voters());
         return Optional.of(new Membership(wanted.voters(), current.voters(), learners, wanted.version()));
+    }
+
+    /** The caller appends the result at once. */
+    private Membership announce(List<NodeId> newcomers, int version) {
+        announcedIndex = core.log().lastIndex() + 1;
+        ticksSinceAnnouncement = 0;
+        List<NodeId> learners = new ArrayList<>(core.membership().learners());
+        learners.addAll(newcomers);
+        return new Membership(core.membership().voters(), List.of(), learners, version);
     }
 }

@@ -244,9 +244,9 @@ public final class RaftCore {
     }
 
     /**
-     * Changes the members of the group. New voters first join as learners. When they have caught up, a joint membership
-     * makes them voters, and the group then leaves the joint membership. Only one change can be under way. A leader
-     * that is not among the new voters steps down at the end.
+     * Changes the members of the group. New voters first join as learners. When they have caught up, and a majority of
+     * the wanted voters has just written an entry, a joint membership follows, and then the wanted one. Before the joint
+     * membership, another request replaces this one. A leader that is not among the new voters steps down at the end.
      *
      * @param wanted simple, not joint; refused if its version is below the version of the present membership
      */

@@ -52,9 +52,12 @@ class MembershipScenarioTest {
         ReliableGroup group = new ReliableGroup(4, 4);
         group.elect(1);
         group.rounds(3);
-        group.cut(1);
         assertInstanceOf(MembershipResult.Started.class, group.change(group.member(1), voters(1, 2, 3)));
-        assertTrue(group.core(1).membership().isJoint(), "in force, and nobody knows");
+        while (!group.core(1).membership().isJoint()) {
+            assertTrue(group.deliverNext());
+        }
+        group.cut(1);
+        assertFalse(group.core(2).membership().isJoint(), "in force, and nobody knows");
 
         group.elect(2);
         assertInstanceOf(

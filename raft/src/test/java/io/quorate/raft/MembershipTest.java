@@ -183,6 +183,83 @@ class MembershipTest {
     }
 
     @Test
+    @DisplayName("fewer voters take over only when a majority of them has written an entry after the request")
+    void shrinksToWorkingVoters() {
+        RaftCore core = settledLeader();
+        core.changeMembership(members("3", "", ""));
+        acknowledge(core, N2);
+        core.step(N3, new HeartbeatResponse(2, 0));
+        core.changeMembership(members("3", "", ""));
+        assertEquals(members("1 2 3", "", ""), core.membership(), "n3 had all entries, but writes no more");
+        assertEquals(core.lastIndex(), core.commitIndex());
+
+        acknowledge(core, N3);
+
+        assertEquals(members("3", "1 2 3", ""), core.membership());
+    }
+
+    @Test
+    @DisplayName("a change that waits for its voters can be withdrawn")
+    void withdrawn() {
+        RaftCore core = settledLeader();
+        core.changeMembership(members("3", "", ""));
+        acknowledge(core, N2);
+
+        assertEquals(new MembershipResult.Started(), core.changeMembership(members("1 2 3", "", "")));
+        acknowledge(core, N2, N3);
+
+        assertEquals(members("1 2 3", "", ""), core.membership());
+    }
+
+    @Test
+    @DisplayName("a new voter that has caught up waits if it would have no majority with the voters that stay")
+    void growsToWorkingVoters() {
+        RaftCore core = settledLeader();
+        core.changeMembership(members("3 4", "", ""));
+
+        acknowledge(core, N2, N4);
+
+        assertEquals(members("1 2 3", "", "4"), core.membership());
+    }
+
+    @Test
+    @DisplayName("a voter that has written and then lost its connection does not count")
+    void writtenButGone() {
+        RaftCore core = settledLeader();
+        core.changeMembership(members("2 3", "", ""));
+        acknowledge(core, N2);
+        core.disconnected(N2);
+
+        acknowledge(core, N3);
+
+        assertFalse(core.membership().isJoint());
+    }
+
+    private static void waitInContact(RaftCore core, int ticks) {
+        for (int tick = 0; tick < ticks; tick++) {
+            core.tick();
+            core.step(N2, new HeartbeatResponse(2, 0));
+        }
+    }
+
+    @Test
+    @DisplayName("voters that have written long ago must write again, and may then take as long")
+    void provesAgain() {
+        RaftCore core = settledLeader();
+        core.changeMembership(members("2 3", "", ""));
+        acknowledge(core, N2);
+        waitInContact(core, 3 * ELECTION_TIMEOUT);
+        acknowledge(core, N3);
+        assertFalse(core.membership().isJoint(), "the disk of n2 may hang by now");
+
+        acknowledge(core, N2);
+        waitInContact(core, 3 * ELECTION_TIMEOUT);
+        acknowledge(core, N3);
+
+        assertTrue(core.membership().isJoint());
+    }
+
+    @Test
     @DisplayName("learners are added and removed without a joint phase, and do not vote")
     void learners() {
         RaftCore core = settledLeader();
@@ -218,16 +295,17 @@ class MembershipTest {
     void removesItself() {
         RaftCore core = settledLeader();
         core.changeMembership(members("2 3", "", ""));
+        acknowledge(core, N2, N3);
         assertEquals(members("2 3", "1 2 3", ""), core.membership());
         acknowledge(core, N2, N3);
         assertEquals(members("2 3", "", ""), core.membership());
         assertEquals(RaftCore.Role.LEADER, core.role());
         persistAll(core);
-        core.step(N2, new AppendAccepted(2, 4));
+        core.step(N2, new AppendAccepted(2, 5));
         assertEquals(RaftCore.Role.LEADER, core.role(), "it does not count itself any more");
-        core.step(N3, new AppendAccepted(2, 4));
+        core.step(N3, new AppendAccepted(2, 5));
         assertEquals(RaftCore.Role.FOLLOWER, core.role());
-        assertEquals(4, core.commitIndex());
+        assertEquals(5, core.commitIndex());
         assertEquals(1, sent(core.drain().sendNow(), N2, TimeoutNow.class).size());
         tick(core, 5 * ELECTION_TIMEOUT);
         assertEquals(RaftCore.Role.FOLLOWER, core.role(), "it never campaigns again");
@@ -344,10 +422,10 @@ class MembershipTest {
         assertInstanceOf(TransferResult.Refused.class, core.transferLeadership(N4));
         RaftCore joint = settledLeader();
         joint.changeMembership(members("1 2", "", ""));
-        persistAll(joint);
-        joint.step(N3, new AppendAccepted(2, 3));
+        acknowledge(joint, N2);
+        joint.step(N3, new AppendAccepted(2, 4));
         joint.transferLeadership(N3);
-        joint.step(N2, new AppendAccepted(2, 3));
+        joint.step(N2, new AppendAccepted(2, 4));
         assertEquals(Optional.empty(), joint.transferTarget());
         assertEquals(1, events(joint.drain(), RaftEvent.TransferAborted.class).size());
     }
@@ -449,13 +527,13 @@ class MembershipTest {
         RaftCore core = settledLeader();
         tick(core, HEARTBEAT);
         core.changeMembership(members("1 2 3 4", "", ""));
-        acknowledge(core, N2);
+        acknowledge(core, N2, N3);
         core.propose(command(1));
-        acknowledge(core, N2);
+        acknowledge(core, N2, N3);
         tick(core, HEARTBEAT - 1);
         core.step(N4, new AppendAccepted(2, 2));
         core.propose(command(1));
-        acknowledge(core, N2);
+        acknowledge(core, N2, N3);
         assertTrue(core.membership().isJoint());
     }
 
@@ -498,7 +576,7 @@ class MembershipTest {
         RaftCore core = settledLeader();
         tick(core, HEARTBEAT);
         core.changeMembership(members("1 2 3 4", "", ""));
-        acknowledge(core, N2);
+        acknowledge(core, N2, N3);
         assertEquals(3, core.commitIndex());
         tick(core, HEARTBEAT + 1);
         core.step(N4, new AppendAccepted(2, 2));

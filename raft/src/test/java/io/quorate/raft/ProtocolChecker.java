@@ -87,6 +87,7 @@ final class ProtocolChecker {
         committedIsKept(member);
         membershipIsTheLogs(member);
         membershipChangesSafely(member, outputs.persist().entries());
+        newVotersHaveCaughtUp(member, outputs.persist().entries(), members);
         marksAreOrdered(member, outputs);
         durableIsOnDisk(member);
         matchIsOnDisk(member, members);
@@ -280,6 +281,34 @@ final class ProtocolChecker {
                     member,
                     () -> "from " + before + " to " + after + " at " + entry.id() + ", committed is " + committed.size()
                             + ", it leads from " + core.leadershipStartIndex());
+        }
+    }
+
+    private void newVotersHaveCaughtUp(SimMember leader, List<LogEntry> added, Collection<SimMember> members) {
+        RaftCore core = leader.core();
+        for (LogEntry entry : added) {
+            boolean isOwn = core.role() == RaftCore.Role.LEADER && entry.term() == core.term();
+            if (entry.type() != EntryType.MEMBERSHIP
+                    || !isOwn
+                    || !core.membershipAt(entry.index()).isJoint()) {
+                continue;
+            }
+            EntryId needed = committed.stream()
+                    .filter(step -> step.index() < entry.index() && step.term() == entry.term())
+                    .filter(step -> step.type() == EntryType.MEMBERSHIP || step.type() == EntryType.NO_OP)
+                    .reduce((earlier, later) -> later)
+                    .orElseThrow()
+                    .id();
+            List<NodeId> writers = members.stream()
+                    .filter(other -> other.disk().holds(needed))
+                    .map(SimMember::id)
+                    .toList();
+            Membership joint = core.membershipAt(entry.index());
+            check(
+                    isMajority(joint.voters(), writers::contains),
+                    ProtocolProperty.NEW_VOTERS_HAVE_CAUGHT_UP,
+                    leader,
+                    () -> joint + " at " + entry.id() + ", but " + needed + " is on the disks of " + writers);
         }
     }
 

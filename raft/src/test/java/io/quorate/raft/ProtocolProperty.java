@@ -42,6 +42,8 @@ public enum ProtocolProperty {
      * quorum of the new membership shares a voter with each quorum of the former one (thesis §4.1, paper §6).
      */
     MEMBERSHIP_CHANGES_SAFELY,
+    /** Before a joint membership, a majority of its new voters has written the latest earlier step of the leadership. */
+    NEW_VOTERS_HAVE_CAUGHT_UP,
     /** The membership in force is the last one in the log, or that of the snapshot before it (thesis §4.1). */
     MEMBERSHIP_IS_THE_LOGS,
     ONE_OUTCOME_PER_READ,

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
@@ -123,7 +124,14 @@ public final class NioDisk implements Disk {
         }
         boolean isThere = isDirectory(absolute);
         if (!isThere) {
-            NioDiskCause.naming(absolute, () -> Files.createDirectory(absolute));
+            try {
+                NioDiskCause.naming(absolute, () -> Files.createDirectory(absolute));
+            } catch (FileAlreadyExistsException e) {
+                // Another thread may have created it since the check.
+                if (!isDirectory(absolute)) {
+                    throw e;
+                }
+            }
         }
         try {
             // Force even an existing name: the process that created it may have died before it forced it.

@@ -53,6 +53,7 @@ final class GermanFileSystem extends FileSystem {
     private boolean hasDirectIo = true;
     private Predicate<Path> broken = path -> false;
     private Predicate<Path> unknown = path -> false;
+    private Runnable beforeCreatingDirectory = () -> {};
     private Runnable onFailure = () -> {};
 
     Path on(Path real) {
@@ -103,6 +104,11 @@ final class GermanFileSystem extends FileSystem {
     /** Look-ups of these names fail, and so does reading them as directories. */
     void breakLookUps(Predicate<Path> which) {
         unknown = which;
+    }
+
+    /** Stands for another thread that acts just before a directory is created. */
+    void beforeCreatingDirectory(Runnable action) {
+        beforeCreatingDirectory = action;
     }
 
     private Path lookUp(Path path) throws FileSystemException {
@@ -270,6 +276,7 @@ final class GermanFileSystem extends FileSystem {
 
         @Override
         public void createDirectory(Path directory, FileAttribute<?>... attributes) throws IOException {
+            beforeCreatingDirectory.run();
             takeName(directory);
             machine.createDirectory(real(directory), attributes);
         }

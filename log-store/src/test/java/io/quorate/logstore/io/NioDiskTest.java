@@ -44,6 +44,17 @@ class NioDiskTest {
         return disk.list(temporary);
     }
 
+    @Test
+    @DisplayName("creates a directory that another thread creates between the check and the call")
+    void createdMeanwhile() throws IOException {
+        Path shared = temporary.resolve("shared");
+        files.beforeCreatingDirectory(() -> assertTrue(shared.toFile().mkdir()));
+
+        disk.createDirectories(directory.resolve("shared"));
+
+        assertEquals(List.of("shared"), names());
+    }
+
     @Nested
     @DisplayName("that is full")
     class Full {

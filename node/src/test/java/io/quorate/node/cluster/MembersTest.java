@@ -435,6 +435,62 @@ class MembersTest {
         append(cluster, partition, 1);
     }
 
+    @ParameterizedTest(name = "node {0}")
+    @ValueSource(ints = {1, 2, 3})
+    @DisplayName("a founder that dies before the registry has recorded it can be replaced")
+    void unregisteredFounder(int dead) {
+        VirtualCluster cluster = new VirtualCluster(3);
+        // Only the status of an admitted node gets it registered.
+        cluster.network()
+                .drop((from, message) -> from.value() == dead
+                        && message instanceof PeerMessage.Status status
+                        && status.admission().isPresent());
+        cluster.all().forEach(VirtualNode::start);
+        cluster.await("the others to serve", () -> cluster.node(dead % 3 + 1).api().isReady());
+        cluster.node(dead).kill();
+        cluster.create("t", 1, 3, 0).value();
+        cluster.join(4);
+
+        cluster.change(new ClusterChange.ReplaceNode(dead, 4)).value();
+
+        cluster.await("the founder to be gone", () -> standing(cluster, dead) == ClusterView.Standing.REMOVED);
+        assertEquals(IntStream.rangeClosed(1, 4).filter(node -> node != dead).boxed().toList(), metadataVoters(cluster));
+        append(cluster, T0, 1);
+    }
+
+    @Test
+    @DisplayName("the replicas of a removed node go to a node that is up, although a dead one has fewer")
+    void drainAvoidsDeadNode() {
+        VirtualCluster cluster = VirtualCluster.started(5);
+        cluster.create("t", 1, 1, 0).value();
+        cluster.change(new ClusterChange.MovePartition("t", 0, List.of(5))).value();
+        awaitPlaced(cluster, T0, List.of(5));
+        cluster.node(1).kill();
+        cluster.run(3_000);
+
+        cluster.change(new ClusterChange.RemoveNode(5)).value();
+
+        awaitPlaced(cluster, T0, List.of(2));
+    }
+
+    @Test
+    @DisplayName("a rebalancing moves no replica to a dead node")
+    void rebalanceAvoidsDeadNode() {
+        VirtualCluster cluster = VirtualCluster.started(3);
+        cluster.create("t", 12, 1, 0).value();
+        cluster.join(4);
+        cluster.join(5);
+        cluster.node(4).kill();
+        cluster.run(3_000);
+
+        List<ClusterChange.Move> moves =
+                cluster.change(new ClusterChange.Rebalance(true)).value().moves();
+
+        assertEquals(
+                List.of(List.of(5)),
+                moves.stream().map(ClusterChange.Move::to).distinct().toList());
+    }
+
     @Test
     @DisplayName("a removed node can join again as a new member, but only with an empty disk")
     void removedAndAddedAgain() {

@@ -94,6 +94,11 @@ public final class Questions {
         }
     }
 
+    /** Returns how long an ordinary question waits for its answer. */
+    public long limitMillis() {
+        return limitMillis;
+    }
+
     /** Asks the leader of a group, which may be this node. */
     public <T> void askLeader(GroupName group, Question<T> question, Consumer<Result<T>> answer) {
         Result<T> noLeader = later("no leader is known for " + group.label() + " at the moment");

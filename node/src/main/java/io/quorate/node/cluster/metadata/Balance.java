@@ -30,6 +30,7 @@ final class Balance {
 
     private final Zones zones;
     private final LongFunction<String> leaderZones;
+    private final Predicate<NodeId> isUnfit;
     /** By number of replicas: how many of them one zone may have. */
     private final Map<Integer, Integer> limits = new TreeMap<>();
 
@@ -54,13 +55,25 @@ final class Balance {
         }
     }
 
+    /** Plans for a cluster whose nodes all work. */
+    Balance(Collection<NodeId> nodes, NodeLoads loads, Zones zones, LongFunction<String> leaderZones) {
+        this(nodes, loads, zones, leaderZones, node -> false);
+    }
+
     /**
      * @param nodes the nodes that may hold replicas
      * @param loads of all partitions of the cluster
      * @param zones also has the nodes that are leaving
      * @param leaderZones by group id: the zone that the partition's topic prefers for its leaders; empty if it has none
+     * @param isUnfit whether a node cannot store a replica now. A move to it would wait, so it is the last choice
      */
-    Balance(Collection<NodeId> nodes, NodeLoads loads, Zones zones, LongFunction<String> leaderZones) {
+    Balance(
+            Collection<NodeId> nodes,
+            NodeLoads loads,
+            Zones zones,
+            LongFunction<String> leaderZones,
+            Predicate<NodeId> isUnfit) {
+        this.isUnfit = isUnfit;
         this.zones = zones;
         this.leaderZones = leaderZones;
         for (NodeId node : nodes) {
@@ -144,6 +157,7 @@ final class Balance {
         return replicas.keySet().stream()
                 .filter(node -> !now.contains(node) && !node.equals(gone))
                 .min(Comparator.comparing((NodeId node) -> Math.max(limit, zones.countBeside(node, rest) + 1))
+                        .thenComparing(node -> isUnfit.test(node) && !successor.equals(Optional.of(node)))
                         .thenComparing(node -> !hasLeader && !zones.isIn(node, leaderZone))
                         .thenComparing(node -> !successor.equals(Optional.of(node)))
                         .thenComparing(node -> replicas.getOrDefault(node, 0))
@@ -153,18 +167,28 @@ final class Balance {
     }
 
     /**
-     * Plans another number of replicas, and keeps the present ones if it can.
+     * Plans another number of replicas, and keeps the present ones if it can, also those that were about to go. It keeps
+     * a replica that does not work only if too few others do, whatever the zones prefer.
      *
      * @param copies from 1 to the number of nodes that are up
+     * @param works whether the replica on a node works
      */
-    Move resize(PartitionState partition, int copies, Predicate<NodeId> isUp) {
+    Move resize(PartitionState partition, int copies, Predicate<NodeId> isUp, Predicate<NodeId> works) {
         include(partition);
-        return choose(partition.groupId(), partition.replicas(), copies, isUp);
+        List<NodeId> present = partition.nodesWithLog().stream()
+                .filter(replicas::containsKey)
+                .filter(isUp)
+                .toList();
+        int spare = Math.max(0, present.size() - copies);
+        List<NodeId> faulty = present.stream().filter(works.negate()).toList();
+        List<NodeId> dropped = faulty.subList(Math.max(0, faulty.size() - spare), faulty.size());
+        return choose(partition.groupId(), present, copies, isUp.and(node -> !dropped.contains(node)));
     }
 
     /** @param wanted come before all other nodes, in this order */
     private Move choose(long groupId, List<NodeId> wanted, int copies, Predicate<NodeId> isUp) {
-        List<NodeId> candidates = Stream.concat(wanted.stream(), byCount(replicas, false).stream())
+        List<NodeId> candidates = Stream.concat(
+                        wanted.stream(), byCount(replicas, false).stream().sorted(Comparator.comparing(isUnfit::test)))
                 .filter(replicas::containsKey)
                 .distinct()
                 .filter(isUp)
@@ -226,7 +250,8 @@ final class Balance {
     }
 
     private boolean evenReplicas() {
-        List<NodeId> emptiestFirst = byCount(replicas, false);
+        List<NodeId> emptiestFirst =
+                byCount(replicas, false).stream().filter(isUnfit.negate()).toList();
         for (NodeId full : byCount(replicas, true)) {
             for (NodeId empty : emptiestFirst) {
                 if (replicas.getOrDefault(full, 0) - replicas.getOrDefault(empty, 0) < 2) {

@@ -29,6 +29,7 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 import java.util.function.ToIntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +56,7 @@ final class ClusterReconciler {
     private final LeaderLocator locator;
     private final RegistryMembers members;
     private final Function<NodeId, Optional<Long>> asking;
+    private final ReplicaTroubles troubles;
     private final Proposer proposer;
 
     /** The changes that the reconciler has proposed on its own and that have no outcome yet. */
@@ -78,7 +80,9 @@ final class ClusterReconciler {
             LeaderLocator locator,
             RegistryMembers members,
             Function<NodeId, Optional<Long>> asking,
+            ReplicaTroubles troubles,
             Proposer proposer) {
+        this.troubles = troubles;
         this.registry = registry;
         this.replica = replica;
         this.peers = peers;
@@ -126,6 +130,7 @@ final class ClusterReconciler {
         if (hasPassedAll || registry.movingGroups().size() <= SETTLE_SLICE) {
             hasPassedAll = false;
             resize();
+            keepWorkingReplicas();
             drain();
             rebalance();
         }
@@ -237,6 +242,7 @@ final class ClusterReconciler {
     }
 
     private void resize(TopicState topic, int copies) {
+        withdrawShrinking(topic, copies);
         // An internal topic gets 0 if an older release has let all nodes leave.
         List<NodeId> up = holders().stream().filter(peers::takesPart).toList();
         if (copies == 0 || up.size() < copies || up.size() < holders().size() && waitsForZone(up, copies)) {
@@ -247,10 +253,67 @@ final class ClusterReconciler {
             if (partition.target().size() != copies && (!partition.isSettled() || hasQuorum(partition))) {
                 step = step != null ? step : new Step();
                 if (!step.isBegun(partition) && (!partition.isSettled() || !step.slots.isCongested())) {
-                    step.beginOrDrop(step.balance.resize(partition, copies, peers::takesPart));
+                    step.resize(partition, copies);
                 }
             }
         }
+    }
+
+    /** Takes back replicas that were about to go. That copies nothing, so it does not wait for nodes that are down. */
+    private void withdrawShrinking(TopicState topic, int copies) {
+        for (PartitionState partition : topic.partitions()) {
+            if (partition.target().size() < copies
+                    && !partition.leaving().isEmpty()
+                    && partition.nodesWithLog().size() == copies
+                    && holders().containsAll(partition.nodesWithLog())) {
+                propose(new Change.MovePartition(partition.groupId(), partition.nodesWithLog(), partition.placement()));
+            }
+        }
+    }
+
+    /** Chooses again where a replica that was to stay has stopped working, before the others have gone. */
+    private void keepWorkingReplicas() {
+        if (!registry.features().isOn(Feature.REPLICA_COUNT)) {
+            return;
+        }
+        Step step = null;
+        for (long groupId : List.copyOf(registry.movingGroups())) {
+            PartitionState partition = registry.partition(groupId).orElseThrow();
+            if (partition.isShrinking() && keepsFaulty(partition)) {
+                step = step != null ? step : new Step();
+                if (!step.isBegun(partition)) {
+                    step.resize(partition, partition.target().size());
+                }
+            }
+        }
+    }
+
+    private boolean keepsFaulty(PartitionState partition) {
+        return working(partition)
+                .filter(good -> !good.containsAll(partition.replicas())
+                        && good.size() >= partition.target().size())
+                .isPresent();
+    }
+
+    /** Returns the nodes that may keep their replica, and on which it works. Empty while they are being asked. */
+    private Optional<List<NodeId>> working(PartitionState partition) {
+        List<NodeId> good = new ArrayList<>();
+        boolean isKnown = true;
+        for (NodeId node : partition.nodesWithLog()) {
+            if (isHolder(node) && peers.takesPart(node) && !isUnfit(node)) {
+                Optional<LongPredicate> troubled = registry.features().isOn(Feature.NODE_REPORTS)
+                        ? troubles.on(node)
+                        : Optional.of(groupId -> false);
+                isKnown &= troubled.isPresent();
+                troubled.filter(known -> !known.test(partition.groupId())).ifPresent(known -> good.add(node));
+            }
+        }
+        return isKnown ? Optional.of(good) : Optional.empty();
+    }
+
+    /** Whether the node is down, or its disk hangs or is full. */
+    private boolean isUnfit(NodeId node) {
+        return peers.isKnownDown(node) || !replica.context().disk().isFit(node);
     }
 
     /** Replicas that are placed while a zone is down would stay crowded into the others after it has returned. */
@@ -350,6 +413,15 @@ final class ClusterReconciler {
             return begun.contains(partition.groupId());
         }
 
+        /** Waits for the nodes' answers if it has to choose among their replicas. */
+        void resize(PartitionState partition, int copies) {
+            List<NodeId> present = partition.nodesWithLog();
+            Optional<List<NodeId>> good = present.size() > copies ? working(partition) : Optional.of(present);
+            good.map(nodes -> balance.resize(partition, copies, peers::takesPart, nodes::contains))
+                    .filter(move -> !move.to().equals(partition.replicas()))
+                    .ifPresent(this::beginOrDrop);
+        }
+
         boolean beginIfFree(Balance.Move move) {
             boolean isFree = slots.admits(busyWith(move.partition().groupId(), move.to()));
             if (isFree) {
@@ -376,10 +448,14 @@ final class ClusterReconciler {
     }
 
     Balance balance() {
-        return new Balance(holders(), registry.loads(), zones(), groupId -> registry.nameOf(groupId)
+        return new Balance(holders(), registry.loads(), zones(), this::leaderZoneOf, this::isUnfit);
+    }
+
+    private String leaderZoneOf(long groupId) {
+        return registry.nameOf(groupId)
                 .flatMap(name -> registry.topic(name.topic()))
                 .map(topic -> topic.settings().get(TopicSetting.LEADER_ZONE))
-                .orElse(""));
+                .orElse("");
     }
 
     /** Chooses the nodes for further partitions of a topic with these settings. */
@@ -424,10 +500,20 @@ final class ClusterReconciler {
 
     /** Nodes that may hold replicas. */
     List<NodeId> holders() {
-        return nodesOfMembers().stream()
-                .filter(node -> registry.nodes().get(node) == null
-                        || registry.nodes().get(node).state() == State.ACTIVE)
-                .toList();
+        return nodesOfMembers().stream().filter(this::isHolder).toList();
+    }
+
+    private boolean isHolder(NodeId node) {
+        return stateOf(node).equals(Optional.of(State.ACTIVE));
+    }
+
+    /** Empty if the cluster has no such node. A founder is active from the start, before it is registered. */
+    Optional<State> stateOf(NodeId node) {
+        NodeRecord record = registry.nodes().get(node);
+        if (record != null) {
+            return Optional.of(record.state());
+        }
+        return nodesOfMembers().contains(node) ? Optional.of(State.ACTIVE) : Optional.empty();
     }
 
     /** Moves the replicas of a leaving node to this one, where it can take them. */

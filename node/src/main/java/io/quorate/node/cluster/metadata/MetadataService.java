@@ -38,6 +38,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
+import java.util.function.ToLongFunction;
 
 /**
  * Runs the metadata group on this node. It holds the registry and, on the leader, proposes changes to it. Event loop
@@ -86,6 +87,7 @@ public final class MetadataService implements ReplicaListener {
 
     /**
      * @param asking returns the disk id of a node that asks to be admitted
+     * @param firstDisks returns the disk id with which this node has met a founder; 0 if it has not
      * @param snapshot the registry's snapshot on disk, if there is one
      * @param newReplica creates the registry's replica
      */
@@ -96,6 +98,8 @@ public final class MetadataService implements ReplicaListener {
             DiskSpace space,
             Peers peers,
             Function<NodeId, Optional<Long>> asking,
+            ToLongFunction<NodeId> firstDisks,
+            ReplicaTroubles troubles,
             Prng prng,
             int maxTopicBatchBytes,
             long replaceVoterAfterMillis,
@@ -109,7 +113,7 @@ public final class MetadataService implements ReplicaListener {
         snapshot.ifPresent(machine::restore);
         this.replica = newReplica.apply(machine, this);
         RegistryMembers members = new RegistryMembers(machine, replica, peers, loop.clock(), replaceVoterAfterMillis);
-        this.reconciler = new ClusterReconciler(machine, replica, peers, locator, members, asking, this::propose);
+        this.reconciler = new ClusterReconciler(machine, replica, peers, locator, members, asking, troubles, this::propose);
         FeatureGate features = new FeatureGate(machine, peers);
         this.topics = new TopicChanges(
                 machine,
@@ -120,7 +124,7 @@ public final class MetadataService implements ReplicaListener {
                 this::whyNotLeading,
                 this::whenUpToDate,
                 this::propose);
-        this.operators = new OperatorChanges(machine, reconciler, features, asking, time::millis, this::propose);
+        this.operators = new OperatorChanges(machine, reconciler, features, asking, firstDisks, time::millis, this::propose);
         this.catchUp = new CatchUp(replica, loop);
         this.accessConditions = new AccessConditions(machine, replica, peers);
     }

@@ -21,6 +21,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 
 /**
  * Checks an operator's changes of nodes and placements, and proposes them. The {@link ClusterReconciler} does the work
@@ -49,6 +50,7 @@ final class OperatorChanges {
     private final ClusterReconciler reconciler;
     private final FeatureGate features;
     private final Function<NodeId, Optional<Long>> asking;
+    private final ToLongFunction<NodeId> firstDisks;
     private final LongSupplier time;
     private final ClusterReconciler.Proposer proposer;
 
@@ -58,18 +60,23 @@ final class OperatorChanges {
      */
     private final List<NodeId> aboutToLeave = new ArrayList<>();
 
-    /** @param asking returns the disk id of a node that asks to be admitted */
+    /**
+     * @param asking returns the disk id of a node that asks to be admitted
+     * @param firstDisks returns the disk id with which this node has met a founder; 0 if it has not
+     */
     OperatorChanges(
             MetadataStateMachine registry,
             ClusterReconciler reconciler,
             FeatureGate features,
             Function<NodeId, Optional<Long>> asking,
+            ToLongFunction<NodeId> firstDisks,
             LongSupplier time,
             ClusterReconciler.Proposer proposer) {
         this.registry = registry;
         this.reconciler = reconciler;
         this.features = features;
         this.asking = asking;
+        this.firstDisks = firstDisks;
         this.time = time;
         this.proposer = proposer;
     }
@@ -179,8 +186,7 @@ final class OperatorChanges {
         if (node.isEmpty()) {
             return;
         }
-        NodeRecord known = registry.nodes().get(node.get());
-        if (known == null && !reconciler.nodesOfMembers().contains(node.get())) {
+        if (reconciler.stateOf(node.get()).isEmpty()) {
             request.refuse(NodeTable.unknown(node.get()));
             return;
         }
@@ -223,12 +229,12 @@ final class OperatorChanges {
             request.refuse(invalidId("by_node_id", by.get()));
             return;
         }
-        NodeRecord known = registry.nodes().get(node.get());
-        if (known == null) {
+        State state = reconciler.stateOf(node.get()).orElse(null);
+        if (state == null) {
             request.refuse(NodeTable.unknown(node.get()));
             return;
         }
-        if (known.state() == State.REMOVED) {
+        if (state == State.REMOVED) {
             request.accept("node " + nodeId + " has already been removed");
             return;
         }
@@ -243,10 +249,10 @@ final class OperatorChanges {
                             + ": it is not an active member of the cluster; add and start it first");
             return;
         }
-        Optional<Refusal> tooFew = known.state() == State.ADDED
+        Optional<Refusal> tooFew = state == State.ADDED
                 ? Optional.empty()
                 : EnoughNodes.without(node.get(), rest.size(), registry.topics().values())
-                        .or(() -> known.state() == State.ACTIVE
+                        .or(() -> state == State.ACTIVE
                                 ? reconciler.whyZoneOverflows(registry.topics().values(), rest)
                                 : Optional.empty());
         if (tooFew.isPresent()) {
@@ -257,7 +263,12 @@ final class OperatorChanges {
         long held = registry.allPartitions().stream()
                 .filter(partition -> partition.memberOn(node.get()).isPresent())
                 .count();
-        State next = known.state() == State.ADDED ? State.REMOVED : State.LEAVING;
+        State next = state == State.ADDED ? State.REMOVED : State.LEAVING;
+        if (!registry.nodes().containsKey(node.get())) {
+            // The registry changes only nodes that it has. This founder has died before it could report.
+            proposer.accept(
+                    new Change.RegisterNode(node.get(), "", firstDisks.applyAsLong(node.get()), ""), outcome -> {});
+        }
         aboutToLeave.add(node.get());
         propose(
                 new Change.ChangeNodeState(node.get(), next),

@@ -117,7 +117,28 @@ public record TopicState(
             return memberOn(node).isPresent()
                     && holders.stream()
                             .map(MemberId::node)
-                            .allMatch(holder -> holder.equals(node) || joining().contains(holder));
+                            .allMatch(holder -> holder.equals(node) || isGettingFirstCopy(holder));
+        }
+
+        /**
+         * A member that was leaving and is wanted again joins too, but has kept its log. It was dropped by one placement
+         * and taken back by another, so its tenure is older than the last two.
+         */
+        private boolean isGettingFirstCopy(NodeId node) {
+            return joining().contains(node)
+                    && MemberId.tenure(memberOn(node).orElseThrow()) >= Math.max(1, placement - 1);
+        }
+
+        /** Whether replicas are being dropped, and none is being added. */
+        boolean isShrinking() {
+            return !leaving().isEmpty() && joining().isEmpty();
+        }
+
+        /** Returns the nodes of the target, then those that keep their log until the move is done. */
+        List<NodeId> nodesWithLog() {
+            return Stream.concat(replicas().stream(), leaving().stream())
+                    .distinct()
+                    .toList();
         }
 
         /** Sets a new target, even during a move. The placement version must be below {@link MemberId#MAX_TENURE}. */

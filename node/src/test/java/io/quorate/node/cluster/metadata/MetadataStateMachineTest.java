@@ -573,6 +573,23 @@ class MetadataStateMachineTest {
         assertEquals(List.of("b/0"), registry.onlyCopiesOn(node));
     }
 
+    @Test
+    @DisplayName("does not take a replica for the only copy if others were about to go and are wanted again")
+    void wantedAgain() {
+        List<NodeId> all = List.of(new NodeId(1), new NodeId(2), new NodeId(3));
+        NodeId first = all.get(0);
+        apply(new Change.RaiseFeatureLevel(2));
+        apply(new Change.CreateTopic("a", 1, TopicSettings.DEFAULT, List.of(List.of(first))));
+        apply(new Change.MovePartition(1, all, 0));
+        assertEquals(List.of("a/0"), registry.onlyCopiesOn(first), "the others are still being copied");
+        apply(new Change.SettlePartition(1, 1));
+
+        apply(new Change.MovePartition(1, List.of(first), 1));
+        apply(new Change.MovePartition(1, all, 2));
+
+        all.forEach(node -> assertEquals(List.of(), registry.onlyCopiesOn(node)));
+    }
+
     private static Change once(String key, Change change) {
         return new Change.Once(key, "ok", change);
     }

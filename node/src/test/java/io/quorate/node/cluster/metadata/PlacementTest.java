@@ -75,4 +75,19 @@ class PlacementTest {
 
         assertEquals(List.of(List.of(new NodeId(2)), List.of(new NodeId(2)), List.of(new NodeId(3))), placed);
     }
+
+    @Test
+    @DisplayName("fewer replicas are those that work, and a faulty one only if they are too few")
+    void shrinksToWorking() {
+        List<NodeId> all = nodes(5);
+        TopicState.PartitionState partition = new TopicState.PartitionState(1, all);
+        Balance balance = new Balance(all, NodeLoads.of(List.of(all)), Zones.NONE, groupId -> "");
+
+        assertEquals(
+                all.subList(1, 4),
+                balance.resize(partition, 3, node -> true, node -> node.value() > 1).to());
+        assertEquals(
+                List.of(all.get(0), all.get(3), all.get(4)),
+                balance.resize(partition, 3, node -> true, node -> node.value() > 3).to());
+    }
 }
