@@ -366,7 +366,7 @@ final class Leader implements MemberRole {
      * Refused until an entry of this term is committed: before that, a change of members that an earlier leader began
      * may still be undone (Ongaro, 2015).
      */
-    MembershipResult changeMembership(Membership wanted) {
+    MembershipResult changeMembership(Membership wanted, Predicate<NodeId> isFit) {
         if (log.commitIndex() < startIndex) {
             return new MembershipResult.Refused("this leader has not yet committed an entry of its own");
         }
@@ -380,7 +380,7 @@ final class Leader implements MemberRole {
             return new MembershipResult.Refused("members of version " + wanted.version()
                     + " are not wanted any more: the group has come to " + core.membership());
         }
-        change.begin(wanted);
+        change.begin(wanted, isFit);
         goOnWithMembership();
         return new MembershipResult.Started();
     }

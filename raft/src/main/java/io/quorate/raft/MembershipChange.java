@@ -29,6 +29,8 @@ final class MembershipChange {
     private final long startIndex;
     /** The membership that was asked for; empty when there is nothing to do for it any more. */
     private Optional<Membership> target = Optional.empty();
+    /** See {@link RaftCore#changeMembership(Membership, Predicate)}. */
+    private Predicate<NodeId> isFit = node -> true;
     /** The commit index at the latest mark. Marks are one heartbeat interval apart. */
     private long markedCommitIndex;
     /** The commit index at the mark before that, so one to two heartbeat intervals ago. */
@@ -76,7 +78,8 @@ final class MembershipChange {
                 || core.memberships().currentIndex() > core.log().commitIndex();
     }
 
-    void begin(Membership wanted) {
+    void begin(Membership wanted, Predicate<NodeId> isFit) {
+        this.isFit = isFit;
         if (target.filter(asked -> asked.voters().equals(wanted.voters())).isEmpty()) {
             announcedIndex = 0;
             proofTicks = core.config().electionTimeoutTicks();
@@ -118,6 +121,9 @@ final class MembershipChange {
         Predicate<NodeId> writes = node -> matchIndex.applyAsLong(node) >= announcedIndex;
         if (!newcomers.stream().allMatch(keepsUp)
                 || !wanted.hasQuorum(keepsUp.and(writes).and(answers))) {
+            return Optional.empty();
+        }
+        if (current.hasQuorum(isFit.and(answers)) && !wanted.hasQuorum(isFit.and(answers))) {
             return Optional.empty();
         }
         if (ticksSinceAnnouncement > proofTicks) {

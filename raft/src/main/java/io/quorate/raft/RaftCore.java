@@ -11,6 +11,7 @@ import io.quorate.raft.message.Message;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 
 /**
  * One member of a Raft group: a state machine without I/O, clock or logger. The same inputs and the same seed give the
@@ -251,12 +252,22 @@ public final class RaftCore {
      * @param wanted simple, not joint; refused if its version is below the version of the present membership
      */
     public MembershipResult changeMembership(Membership wanted) {
+        return changeMembership(wanted, node -> true);
+    }
+
+    /**
+     * Like {@link #changeMembership(Membership)}, but the group does not give up a majority of fit voters.
+     *
+     * @param isFit false for a member that still acknowledges, but should not be relied on, such as one whose disk is
+     *     nearly full. It is asked during later inputs too
+     */
+    public MembershipResult changeMembership(Membership wanted, Predicate<NodeId> isFit) {
         if (wanted.isJoint()) {
             throw new IllegalArgumentException("a joint membership cannot be asked for, only a simple one: " + wanted);
         }
         core.wake(WakeReason.CHANGE, Optional.empty());
         return core.role() instanceof Leader leader
-                ? leader.changeMembership(wanted)
+                ? leader.changeMembership(wanted, isFit)
                 : new MembershipResult.NotLeader(core.role().leader());
     }
 

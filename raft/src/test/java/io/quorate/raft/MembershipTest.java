@@ -235,6 +235,19 @@ class MembershipTest {
         assertFalse(core.membership().isJoint());
     }
 
+    @Test
+    @DisplayName("voters that the driver finds unfit do not take over, unless the present ones are no better")
+    void unfit() {
+        RaftCore core = settledLeader();
+        core.changeMembership(members("3", "", ""), node -> !node.equals(N3));
+        acknowledge(core, N2, N3);
+        assertFalse(core.membership().isJoint());
+
+        core.changeMembership(members("3", "", ""), node -> false);
+
+        assertTrue(core.membership().isJoint());
+    }
+
     private static void waitInContact(RaftCore core, int ticks) {
         for (int tick = 0; tick < ticks; tick++) {
             core.tick();
@@ -533,7 +546,7 @@ class MembershipTest {
         tick(core, HEARTBEAT - 1);
         core.step(N4, new AppendAccepted(2, 2));
         core.propose(command(1));
-        acknowledge(core, N2, N3);
+        acknowledge(core, N2);
         assertTrue(core.membership().isJoint());
     }
 

@@ -96,8 +96,7 @@ class FewerReplicasTest {
     }
 
     @ParameterizedTest(name = "{0}, {1} ms later")
-    @CsvSource({
-"DISK_HANGS, 0", "DISK_HANGS, 3000", "DISK_FULL, 3000", "REPLICA_FAILED, 0", "NODE_DEAD, 0"    })
+    @CsvSource({"DISK_HANGS, 0", "DISK_HANGS, 3000", "DISK_FULL, 3000", "REPLICA_FAILED, 0", "NODE_DEAD, 0"})
     @DisplayName("keeps another one, and takes appends")
     void keepsOthers(Fault fault, long millis) {
         cause(fault);
@@ -110,6 +109,24 @@ class FewerReplicasTest {
         append();
     }
 
+    @Test
+    @DisplayName("is not moved to a full disk while its present replica has room")
+    void notToFullDisk() {
+        cause(Fault.DISK_FULL);
+        cluster.run(3_000);
+        setReplicas(1);
+        awaitSettledOn(1);
+
+        cluster.change(new ClusterChange.MovePartition(
+                        "t", 0, List.of(first.id().value())))
+                .value();
+        cluster.run(5_000);
+
+        append();
+        first.disk().limitCapacity(Long.MAX_VALUE);
+        awaitSettledOn(1);
+    }
+
     /** Its node reports no trouble, so the registry chooses it. */
     private void shrinkToUnreachableReplica() {
         cluster.network()
@@ -118,7 +135,8 @@ class FewerReplicasTest {
                         && raft.groupId() == groupId);
         cluster.run(3_000);
         setReplicas(1);
-        awaitPlaced("the choice", now -> now.replicas().equals(List.of(first.id().value())));
+        awaitPlaced(
+                "the choice", now -> now.replicas().equals(List.of(first.id().value())));
         cluster.run(2_000);
     }
 

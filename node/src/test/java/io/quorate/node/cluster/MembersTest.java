@@ -5,17 +5,23 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.recovery.Plan;
+import io.quorate.node.cluster.recovery.Recovery;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.message.PreVoteRequest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -446,7 +452,8 @@ class MembersTest {
                         && message instanceof PeerMessage.Status status
                         && status.admission().isPresent());
         cluster.all().forEach(VirtualNode::start);
-        cluster.await("the others to serve", () -> cluster.node(dead % 3 + 1).api().isReady());
+        cluster.await(
+                "the others to serve", () -> cluster.node(dead % 3 + 1).api().isReady());
         cluster.node(dead).kill();
         cluster.create("t", 1, 3, 0).value();
         cluster.join(4);
@@ -454,7 +461,8 @@ class MembersTest {
         cluster.change(new ClusterChange.ReplaceNode(dead, 4)).value();
 
         cluster.await("the founder to be gone", () -> standing(cluster, dead) == ClusterView.Standing.REMOVED);
-        assertEquals(IntStream.rangeClosed(1, 4).filter(node -> node != dead).boxed().toList(), metadataVoters(cluster));
+        assertEquals(
+                IntStream.rangeClosed(1, 4).filter(node -> node != dead).boxed().toList(), metadataVoters(cluster));
         append(cluster, T0, 1);
     }
 
@@ -471,6 +479,33 @@ class MembersTest {
         cluster.change(new ClusterChange.RemoveNode(5)).value();
 
         awaitPlaced(cluster, T0, List.of(2));
+    }
+
+    @Test
+    @DisplayName("no partition is created whose majority would be on nodes that are gone")
+    void noPartitionWithoutMajority() {
+        VirtualCluster cluster = VirtualCluster.started(3);
+        cluster.topic("t");
+        cluster.all().forEach(VirtualNode::kill);
+        Path data = Path.of("/data");
+        SimulatedDisk disk = cluster.node(3).disk();
+        Plan plan = Recovery.plan(
+                Recovery.inspect(disk, data).orElseThrow().line(), Set.of(1, 2), 2, cluster.currentTimeMillis());
+        Recovery.apply(disk, data, Optional.of(plan), cluster.currentTimeMillis());
+        cluster.node(3).start();
+        cluster.awaitReady();
+
+        Refusal refusal = cluster.create("other", 1, 3, 0).refusal();
+
+        assertEquals(Reason.NO_QUORUM, refusal.reason());
+        assertEquals("1,2", refusal.metadata().get("missing_nodes"));
+        assertEquals(
+                Reason.NO_QUORUM,
+                cluster.alter("t", TopicSettings.Change.NONE, 2).refusal().reason());
+        assertEquals(Reason.TOPIC_EXISTS, cluster.create("t", 1, 3, 0).refusal().reason());
+        assertEquals(
+                List.of(3),
+                cluster.create("single", 1, 1, 0).value().partitions().get(0).replicas());
     }
 
     @Test

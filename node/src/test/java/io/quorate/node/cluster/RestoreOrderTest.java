@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.EventKind;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.TopicPartition;
@@ -15,6 +16,7 @@ import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.Payload;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,6 +127,29 @@ class RestoreOrderTest {
         assertFullReplica(5);
     }
 
+    @ParameterizedTest(name = "{0} records after the restore")
+    @ValueSource(ints = {1, 30})
+    @DisplayName("copies anew if its log is damaged too, and the repair finds the other history")
+    void damagedToo(int after) {
+        cluster.topic("t");
+        restoreOlderFirst(() -> {
+            append("rots", 1);
+            appendSegment();
+        });
+        append("after", after);
+        Path segment = Path.of("/data/groups/1/00000000000000000001.log");
+        SimulatedDisk disk = newest.disk();
+        assertTrue(disk.rot(
+                segment, new String(disk.contents(segment), StandardCharsets.ISO_8859_1).indexOf("rots"), 1, 1));
+        // Without its index, the segment is read at the start.
+        disk.lose(Path.of("/data/groups/1/00000000000000000001.index"));
+
+        newest.start();
+
+        assertFullReplica(3 + after);
+        assertEquals(1, cluster.events(3, EventKind.REPLICA_QUARANTINED).size());
+    }
+
     @Test
     @DisplayName("serves not even a local read while the partition has no leader to compare with")
     void servesNoReadBefore() {
@@ -138,7 +163,10 @@ class RestoreOrderTest {
         cluster.network()
                 .drop((from, message) -> message instanceof PeerMessage.ForGroup raft && raft.groupId() == groupId);
         newest.start();
-        cluster.await("node 3 to open its replica", () -> newest.api().isReady() && !newest.api().view().localGroups().isEmpty());
+        cluster.await(
+                "node 3 to open its replica",
+                () -> newest.api().isReady()
+                        && !newest.api().view().localGroups().isEmpty());
 
         VirtualCluster.Collected local = read(newest, ReadConsistency.LOCAL);
 
@@ -185,13 +213,17 @@ class RestoreOrderTest {
     /** Changes a topic until node 3 has a snapshot of the registry. */
     private void fillRegistry() {
         Path registry = Path.of("/data/groups/0");
-        for (long change = 0; newest.disk().list(registry).stream().noneMatch(file -> file.endsWith(".snapshot")); change++) {
+        for (long change = 0;
+                newest.disk().list(registry).stream().noneMatch(file -> file.endsWith(".snapshot"));
+                change++) {
             cluster.alter("given-up", TopicSettings.Change.NONE.with(TopicSetting.MAX_BATCH_BYTES, 10_000 + change), 0)
                     .value();
         }
     }
 
     private static List<String> topicsOf(VirtualNode node) {
-        return node.api().view().topics().stream().map(ClusterView.TopicView::name).toList();
+        return node.api().view().topics().stream()
+                .map(ClusterView.TopicView::name)
+                .toList();
     }
 }

@@ -31,6 +31,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +47,8 @@ final class ClusterReconciler {
 
     /** A readmission makes thousands of partitions move at once, and a recovery all of them. */
     private static final int SETTLE_SLICE = 1_000;
+
+    private static final long NO_MAJORITY_RETRY_MILLIS = 250;
 
     /** Proposes a change on this leader and reports its outcome. */
     interface Proposer extends BiConsumer<Change, Consumer<Outcome>> {}
@@ -311,9 +314,9 @@ final class ClusterReconciler {
         return isKnown ? Optional.of(good) : Optional.empty();
     }
 
-    /** Whether the node is down, or its disk hangs or is full. */
+    /** Whether the node is absent, or its disk hangs or is full. */
     private boolean isUnfit(NodeId node) {
-        return peers.isKnownDown(node) || !replica.context().disk().isFit(node);
+        return isAbsent(node) || !replica.context().disk().isFit(node);
     }
 
     /** Replicas that are placed while a zone is down would stay crowded into the others after it has returned. */
@@ -460,8 +463,46 @@ final class ClusterReconciler {
 
     /** Chooses the nodes for further partitions of a topic with these settings. */
     List<List<NodeId>> place(int count, int replicationFactor, TopicSettings settings) {
-        return new Placement(holders(), zones(), registry.loads(), peers::isKnownDown)
+        return new Placement(holders(), zones(), registry.loads(), this::isAbsent)
                 .place(count, replicationFactor, settings.get(TopicSetting.LEADER_ZONE));
+    }
+
+    /**
+     * Refuses partitions that would begin without a majority. They might never get one: a node that returns with an empty
+     * disk is a new member, and only a leader can make it a voter.
+     */
+    Optional<Refusal> whyNoMajority(List<List<NodeId>> placed) {
+        Set<NodeId> absent = new TreeSet<>(holders());
+        absent.removeIf(node -> !isAbsent(node));
+        return placed.stream()
+                .filter(nodes -> 2 * nodes.stream().filter(absent::contains).count() >= nodes.size())
+                .findFirst()
+                .map(nodes -> {
+                    String missing = nodes.stream()
+                            .filter(absent::contains)
+                            .sorted()
+                            .map(node -> Integer.toString(node.value()))
+                            .collect(Collectors.joining(","));
+                    return Refusal.of(
+                                    Reason.NO_QUORUM,
+                                    "a new partition would have no majority of its " + nodes.size()
+                                            + " replicas; missing: " + missing
+                                            + "; start, readmit or replace these nodes first")
+                            .with("missing_nodes", missing)
+                            .retryAfter(NO_MAJORITY_RETRY_MILLIS);
+                });
+    }
+
+    /** Whether the node is down, has lost its disk, or was left out by a recovery. */
+    private boolean isAbsent(NodeId node) {
+        if (peers.takesPart(node)) {
+            return false;
+        }
+        NodeRecord record = registry.nodes().get(node);
+        return peers.isKnownDown(node)
+                || record != null
+                        && (asking.apply(node).isPresent()
+                                || !replica.core().membership().isMember(MemberId.of(node, record.admission())));
     }
 
     /** Refuses a zone for leaders in which no node may hold replicas. */

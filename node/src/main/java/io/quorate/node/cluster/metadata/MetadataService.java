@@ -113,7 +113,8 @@ public final class MetadataService implements ReplicaListener {
         snapshot.ifPresent(machine::restore);
         this.replica = newReplica.apply(machine, this);
         RegistryMembers members = new RegistryMembers(machine, replica, peers, loop.clock(), replaceVoterAfterMillis);
-        this.reconciler = new ClusterReconciler(machine, replica, peers, locator, members, asking, troubles, this::propose);
+        this.reconciler =
+                new ClusterReconciler(machine, replica, peers, locator, members, asking, troubles, this::propose);
         FeatureGate features = new FeatureGate(machine, peers);
         this.topics = new TopicChanges(
                 machine,
@@ -124,7 +125,8 @@ public final class MetadataService implements ReplicaListener {
                 this::whyNotLeading,
                 this::whenUpToDate,
                 this::propose);
-        this.operators = new OperatorChanges(machine, reconciler, features, asking, firstDisks, time::millis, this::propose);
+        this.operators =
+                new OperatorChanges(machine, reconciler, features, asking, firstDisks, time::millis, this::propose);
         this.catchUp = new CatchUp(replica, loop);
         this.accessConditions = new AccessConditions(machine, replica, peers);
     }

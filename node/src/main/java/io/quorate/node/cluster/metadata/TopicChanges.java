@@ -118,7 +118,13 @@ public final class TopicChanges {
 
     private void create(String topic, int partitions, int copies, TopicSettings settings, Consumer<Outcome> answer) {
         List<List<NodeId>> placed = reconciler.place(Math.max(1, partitions), copies, settings);
-        proposer.accept(new Change.CreateTopic(topic, copies, settings, placed), answer);
+        reconciler
+                .whyNoMajority(placed)
+                // A retry must learn that its topic exists.
+                .filter(why -> registry.topic(topic).isEmpty())
+                .ifPresentOrElse(
+                        why -> answer.accept(new Outcome.Refused(why)),
+                        () -> proposer.accept(new Change.CreateTopic(topic, copies, settings, placed), answer));
     }
 
     /**
@@ -172,6 +178,7 @@ public final class TopicChanges {
                 replicas != 0 ? replicas : existing.get().replicationFactor(),
                 settings.applyTo(existing.get().settings()));
         whyNotWidened(existing.get(), settings, added, replicas)
+                .or(() -> reconciler.whyNoMajority(added))
                 .ifPresentOrElse(
                         why -> answer.accept(new Outcome.Refused(why)),
                         () -> proposer.accept(

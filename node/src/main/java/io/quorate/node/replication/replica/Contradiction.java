@@ -4,8 +4,13 @@ package io.quorate.node.replication.replica;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.RaftEvent;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** A leader lacks entries that this replica has committed. The replica cannot go on with its log. */
 public record Contradiction(RaftEvent.HistoryContradicted event) {
@@ -17,9 +22,28 @@ public record Contradiction(RaftEvent.HistoryContradicted event) {
         return Breaks.lieBetween(event.own().term(), event.term());
     }
 
+    /** Finds a committed entry from after a break in a peer's answer, at an index that is applied here. */
+    static Optional<RaftEvent> inRepair(NodeId from, PeerMessage.Repair message, EntryId applied) {
+        return committedIn(message)
+                .filter(id -> id.index() <= applied.index() && Breaks.lieBetween(applied.term(), id.term()))
+                .findFirst()
+                .map(id -> new RaftEvent.HistoryContradicted(
+                        id.term(), from, applied, "entry " + id + " contradicts committed " + applied));
+    }
+
+    private static Stream<EntryId> committedIn(PeerMessage.Repair message) {
+        if (message instanceof PeerMessage.RepairReply reply) {
+            return Stream.concat(
+                            Stream.of(reply.committed()),
+                            reply.entries().stream().map(LogEntry::id))
+                    .filter(id -> id.index() <= reply.committed().index());
+        }
+        return message instanceof PeerMessage.RepairSnapshotPiece piece ? Stream.of(piece.snapshot()) : Stream.empty();
+    }
+
     String describe(NodeId self) {
-        String leader = "node " + MemberId.node(event.leader()).value() + " leads generation " + event.term()
-                + " with another history than this replica has committed (" + event.reason() + ")";
+        String leader = "node " + MemberId.node(event.leader()).value() + " has another history in generation "
+                + event.term() + " than this replica has committed (" + event.reason() + ")";
         return isAcrossBreak()
                 ? leader + "; a restore or a recovery has gone on without these entries, so the log is set aside and"
                         + " copied anew"

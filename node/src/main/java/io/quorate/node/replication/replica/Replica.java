@@ -427,7 +427,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** Takes the next step towards this membership; see {@link RaftCore#changeMembership}. */
     public void changeMembership(Membership wanted) {
-        runInput(() -> core.changeMembership(wanted));
+        runInput(() -> core.changeMembership(wanted, context.disk()::isFit));
     }
 
     /** Whether this member leads, and exactly this membership is both current and committed. */
@@ -502,7 +502,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         }
     }
 
-    private void tell(RaftEvent event) {
+    void tell(RaftEvent event) {
         log.log(event, notifier.ledTerm() != 0);
         context.observer().onRaftEvent(name.groupId(), event);
         if (event instanceof RaftEvent.TransferAborted) {

@@ -201,6 +201,10 @@ public final class ReplicaHealth {
     }
 
     void stepRepair(NodeId from, PeerMessage.Repair message) {
+        if (state == State.QUARANTINED) {
+            // The repair would put the other history into the log, below the state machine.
+            Contradiction.inRepair(from, message, replica.appliedId()).ifPresent(replica::tell);
+        }
         if (!repairs.takes(from, message)
                 && state == State.RUNNING
                 && replica.access().isOpen()) {
@@ -240,9 +244,10 @@ public final class ReplicaHealth {
 
     /** Ends the replica. Across a break, the node starts another one with an empty log. */
     void onContradicted(Contradiction contradiction) {
-        if (state != State.RUNNING) {
+        if (state != State.RUNNING && state != State.QUARANTINED) {
             return;
         }
+        repairs.stop(repairs::over);
         String why = contradiction.describe(context.self());
         if (contradiction.isAcrossBreak()) {
             log.superseded(why);

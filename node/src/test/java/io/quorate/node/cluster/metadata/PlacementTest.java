@@ -85,9 +85,11 @@ class PlacementTest {
 
         assertEquals(
                 all.subList(1, 4),
-                balance.resize(partition, 3, node -> true, node -> node.value() > 1).to());
+                balance.resize(partition, 3, node -> true, node -> node.value() > 1)
+                        .to());
         assertEquals(
                 List.of(all.get(0), all.get(3), all.get(4)),
-                balance.resize(partition, 3, node -> true, node -> node.value() > 3).to());
+                balance.resize(partition, 3, node -> true, node -> node.value() > 3)
+                        .to());
     }
 }

@@ -155,7 +155,11 @@ class ZonePlacementTest {
             return "replace";
         } else if (choice == 4 && !cluster.places.isEmpty()) {
             cluster.apply(cluster.balance()
-                    .resize(cluster.partition(random.nextInt(cluster.places.size())), copies, node -> true, node -> true));
+                    .resize(
+                            cluster.partition(random.nextInt(cluster.places.size())),
+                            copies,
+                            node -> true,
+                            node -> true));
             return "resize";
         } else if (choice == 5) {
             cluster.rebalance();
