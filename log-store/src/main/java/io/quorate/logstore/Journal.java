@@ -200,6 +200,30 @@ public final class Journal implements AutoCloseable {
         }
     }
 
+    /**
+     * Puts a log that {@link #setAside} has kept back into use. The group's present log, which must be closed, is set
+     * aside instead. After a failure or a crash the call can be repeated.
+     *
+     * @param kept a result of {@link #setAside} for this group; it is gone afterwards
+     */
+    public void takeBack(long groupId, Path kept, LogStoreConfig config) {
+        Path files = DataDirectory.groupDirectory(root, groupId);
+        try {
+            if (disk.exists(kept.resolve(IdentityFile.NAME))) {
+                try (Journal its = open(disk, kept, config, task -> {}, buffer)) {
+                    its.dissolve(config);
+                }
+            }
+            if (!disk.list(DataDirectory.groupDirectory(kept, groupId)).isEmpty()
+                    && (knows(groupId) || !disk.list(files).isEmpty() || isBeingSetAside(groupId))) {
+                setAside(groupId);
+            }
+            SetAside.takeBack(disk, root, kept, files);
+        } catch (IOException e) {
+            throw StorageException.of(kept, "cannot be taken back", e);
+        }
+    }
+
     /** Whether a {@link #setAside} of this group was interrupted. The group may have no log any more. */
     public boolean isBeingSetAside(long groupId) {
         Path files = DataDirectory.groupDirectory(root, groupId);

@@ -27,7 +27,9 @@ public final class DirectoryAdvice {
     /** For nodes of which only some were adopted. While a node is down, they cannot tell which side has the majority. */
     public static final String AFTER_PARTIAL_ADOPTION = "if all nodes were restored from backups, stop the others and"
             + " run `quorate node adopt DIR` there too, which gives up newer records; otherwise start the nodes that"
-            + " are down, because an adopted node rejoins once it hears that at least half of the nodes were not adopted";
+            + " are down, because an adopted node rejoins once it hears that at least half of the nodes were not adopted;"
+            + " if those cannot start, adopt the running nodes too: that shuts out the directories of the nodes that"
+            + " are down, and gives up the records that only they have";
 
     private static final int NAMES_SHOWN = 5;
     private static final String DUMP = "`quorate log dump DIR --group ID --records`";

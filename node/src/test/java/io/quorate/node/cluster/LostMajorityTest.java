@@ -685,7 +685,7 @@ class LostMajorityTest {
     }
 
     @Test
-    @DisplayName("names the logs that an earlier plan has set aside, at an inspection, in a plan and in a refusal")
+    @DisplayName("names the logs that an earlier plan has set aside, at an inspection and in a plan")
     void setAsideBefore() {
         start(5);
         cluster.node(1).kill();
@@ -697,13 +697,63 @@ class LostMajorityTest {
 
         apply(plan(3, 4, 5), 1);
 
-        assertTrue(summary(1).contains("no plan uses the logs in /data/set-aside"), summary(1));
+        assertTrue(summary(1).contains("a plan uses a log in /data/set-aside only if"), summary(1));
         String line = lineOfOrders(plan(3, 4, 5));
         assertTrue(line.endsWith("more records may be in set-aside/group-1-N of nodes [1]"), line);
         String whole = plan(3, 4, 5).describe().toString();
         assertTrue(whole.contains("warning: nodes [1] have logs in set-aside"), whole);
+    }
+
+    /** Leaves node 1 with all its logs in set-aside. The plan has taken those of node 2, which is then lost. */
+    private void loseSourceBeforeItIsCopied() {
+        start(5);
+        cluster.node(1).kill();
+        append("c");
+        groupIdOfNew("late");
+        cluster.run(200);
+        stopAll();
+        apply(plan(3, 4, 5), 1);
+        // It begins an empty registry.
+        cluster.node(1).start();
+        cluster.run(1_000);
+        stopAll();
+    }
+
+    @Test
+    @DisplayName("goes on from the logs that a plan has set aside, if their source is lost before it is copied")
+    void takenBack() {
+        loseSourceBeforeItIsCopied();
+
+        Plan plan = plan(2, 3, 4, 5);
+        recover(plan, 1);
+
+        assertSays(plan, "registry: may lack the latest changes; its log comes from set-aside/group-0-1 of node 1");
+        assertEquals(0, plan.groups().get(1).safeOffset());
+        append("new");
+        replace(2);
+        assertEquals(List.of(VirtualCluster.plain("a", "b"), VirtualCluster.plain("new")), batches());
+        assertFalse(cluster.node(1).disk().list(DATA.resolve("set-aside")).contains("group-1-1"));
+    }
+
+    @Test
+    @DisplayName("finishes taking logs back after a crash at any disk operation")
+    void crashesWhileTakingBack() {
+        loseSourceBeforeItIsCopied();
+
+        assertSameAfterEachCrash(plan(2, 3, 4, 5), 1);
+    }
+
+    @Test
+    @DisplayName("takes no damaged log back, and names set-aside in its refusal")
+    void damagedSetAside() {
+        loseSourceBeforeItIsCopied();
+        for (String file : List.of("0", "1")) {
+            cluster.node(1).disk().plant(DATA.resolve("set-aside/group-0-1/journal/" + file), new byte[8192]);
+        }
+
         String cure = assertThrows(RecoveryRefusedException.class, () -> plan(2, 3, 4, 5))
                 .cure();
+
         assertTrue(cure.contains("nodes [1] have logs in set-aside"), cure);
     }
 
@@ -719,19 +769,21 @@ class LostMajorityTest {
         cluster.run(200);
         stopAll();
         Plan plan = plan(3, 4, 5);
-        for (int node : List.of(1, 2)) {
-            SimulatedDisk before = cluster.node(node).snapshot();
-            apply(plan, node);
-            String expected = stateOf(node);
-            int operation = 0;
-            while (crashAndFinish(plan, node, before.snapshot(++operation), operation)) {
-                assertEquals(expected, stateOf(node), "node " + node + ", operation " + operation);
-            }
-            assertTrue(operation > 20, "only " + operation + " operations");
-        }
+        List.of(1, 2).forEach(node -> assertSameAfterEachCrash(plan, node));
         cluster.node(1).start();
         cluster.node(2).start();
         assertEquals(2, batches().size());
+    }
+
+    private void assertSameAfterEachCrash(Plan plan, int node) {
+        SimulatedDisk before = cluster.node(node).snapshot();
+        apply(plan, node);
+        String expected = stateOf(node);
+        int operation = 0;
+        while (crashAndFinish(plan, node, before.snapshot(++operation), operation)) {
+            assertEquals(expected, stateOf(node), "node " + node + ", operation " + operation);
+        }
+        assertTrue(operation > 20, "only " + operation + " operations");
     }
 
     /** Returns false if the recovery has fewer operations. */
@@ -970,5 +1022,31 @@ class LostMajorityTest {
         awaitClocks();
         append("c");
         assertEquals(3, VirtualCluster.marks(cluster.node(1), orders).highWatermark());
+    }
+
+    @Test
+    @DisplayName("names the cure if the peer of one adopted node stays down, and that cure keeps all records")
+    void oneAdoptedWithDeadPeer() {
+        start(3);
+        cluster.node(3).kill();
+        append("c");
+        cluster.node(1).kill();
+        cluster.node(1).restore(cluster.node(1).backup());
+        cluster.node(1).adopt();
+        cluster.node(1).start();
+        cluster.run(3_000);
+        for (int node : List.of(1, 2)) {
+            String warnings = cluster.node(node).api().view().warnings().toString();
+            assertTrue(warnings.contains("if those cannot start, adopt the running nodes too"), warnings);
+        }
+
+        cluster.node(2).kill();
+        cluster.node(2).adopt();
+        cluster.node(2).start();
+        cluster.awaitReady();
+        replace(3);
+
+        awaitVoters(3);
+        assertEquals(List.of(VirtualCluster.plain("a", "b"), VirtualCluster.plain("c")), batches());
     }
 }

@@ -56,6 +56,35 @@ public final class SetAside {
         return disk.exists(unused(disk, root, "group-" + files.getFileName(), IdentityFile.NAME));
     }
 
+    /**
+     * Reverses {@link #log} for a directory that has no journal any more, and deletes what is left of it.
+     *
+     * @param files where the log belongs; it has no other files there, unless an earlier call has moved them
+     */
+    public static void takeBack(Disk disk, Path root, Path kept, Path files) throws IOException {
+        Path moved = kept.resolve(root.relativize(files));
+        Path groups = requireNonNull(moved.getParent());
+        if (disk.exists(groups)) {
+            if (disk.exists(moved) && disk.list(moved).isEmpty()) {
+                disk.delete(moved);
+            }
+            move(disk, moved, files);
+        }
+        Path journal = kept.resolve(JournalFiles.DIRECTORY);
+        for (Path directory : List.of(journal, kept)) {
+            if (disk.exists(directory)) {
+                for (String name : disk.list(directory)) {
+                    disk.delete(directory.resolve(name));
+                }
+                disk.forceDirectory(directory);
+            }
+        }
+        if (disk.exists(kept)) {
+            disk.delete(kept);
+        }
+        disk.forceDirectory(root.resolve(DIRECTORY));
+    }
+
     /** The directory with the files of a lost journal, before or after {@link #beginJournal}. It need not exist. */
     static Path lostJournal(Disk disk, Path root) throws IOException {
         return root.resolve(disk.list(root.resolve(LOST_JOURNAL)).isEmpty() ? JournalFiles.DIRECTORY : LOST_JOURNAL);

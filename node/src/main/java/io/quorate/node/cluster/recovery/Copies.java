@@ -14,11 +14,12 @@ import java.util.Set;
 
 /** The logs that the survivors have of one group, and what follows from them. */
 final class Copies {
-    /** Raft's order of logs. Among equals, an intact one wins. */
+    /** Raft's order of logs. Among equals, an intact one wins, and then one that is in use. */
     static final Comparator<Copy> NEWER = Comparator.comparingLong(
                     (Copy copy) -> copy.log().getLastTerm())
             .thenComparingLong(copy -> copy.log().getLastIndex())
-            .thenComparing(Copy::isIntact);
+            .thenComparing(Copy::isIntact)
+            .thenComparing(copy -> copy.log().getSetAsideNumber() == 0);
 
     /** @param trusted whether the directory has all that its node has acknowledged */
     record Copy(NodeId node, SurveyedLog log, boolean trusted) {
@@ -37,9 +38,16 @@ final class Copies {
     private final List<Integer> founders;
 
     /** @param founders the members before the first change; empty if they are not known */
-    Copies(List<Copy> all, List<Integer> founders) {
+    private Copies(List<Copy> all, List<Integer> founders) {
         this.all = all.stream().filter(copy -> !copy.log().getUnusable()).toList();
         this.founders = founders;
+    }
+
+    /** Leaves out the logs in set-aside if those in use are complete. */
+    static Copies of(List<Copy> all, List<Integer> founders) {
+        Copies inUse = new Copies(
+                all.stream().filter(copy -> copy.log().getSetAsideNumber() == 0).toList(), founders);
+        return inUse.isComplete() ? inUse : new Copies(all, founders);
     }
 
     /**

@@ -79,7 +79,8 @@ public final class Plan {
         lines.add("cluster '" + message.getClusterId() + "' goes on with nodes "
                 + ids(message.getSurvivorsList().stream().map(PlannedSurvivor::getNode)) + ", without nodes "
                 + ids(message.getGoneList().stream()));
-        message.getGroupsList().forEach(group -> lines.add(nameOf(group) + ": " + fateOf(group) + moreOf(group)));
+        message.getGroupsList()
+                .forEach(group -> lines.add(nameOf(group) + ": " + fateOf(group) + sourceOf(group) + moreOf(group)));
         for (PlannedSurvivor survivor : message.getSurvivorsList()) {
             if (survivor.getSetAsideCount() > 0) {
                 lines.add("node " + survivor.getNode().getNode().getNodeId() + " moves the logs of groups "
@@ -118,8 +119,9 @@ public final class Plan {
     }
 
     static String describeSetAside(List<Integer> nodes) {
-        return "nodes " + nodes + " have logs in set-aside, which no plan uses, though they may have records that no"
-                + " other log has: `quorate log dump DIR/set-aside/group-ID-N --records` prints them";
+        return "nodes " + nodes
+                + " have logs in set-aside; a plan uses one only if it is intact and the newest, and the"
+                + " others may have records that no other log has: `quorate log dump DIR/set-aside/group-ID-N --records` prints them";
     }
 
     private static List<Integer> ids(Stream<SurveyedPeer> nodes) {
@@ -147,6 +149,13 @@ public final class Plan {
                                 ? "; the best log is damaged, and empty entries replace the damaged ones"
                                 : "");
         };
+    }
+
+    private static String sourceOf(PlannedGroup group) {
+        return group.getSetAsideNumber() == 0
+                ? ""
+                : "; its log comes from set-aside/group-" + group.getGroupId() + "-" + group.getSetAsideNumber()
+                        + " of node " + group.getSourceNodeId();
     }
 
     private static String moreOf(PlannedGroup group) {

@@ -43,7 +43,7 @@ import java.util.stream.Stream;
  *
  * <ol>
  *   <li>The plan is stored. From now on no node starts here, and the plan is not needed again.
- *   <li>Logs that are not kept are set aside.
+ *   <li>Logs that are not kept are set aside, and those that the plan has chosen there are taken back.
  *   <li>Each log that goes on from this node gets the entries that make it the only voter.
  *   <li>The peers and the life are written. The life notes how the plan has found those logs, for a later plan.
  *   <li>The stored plan is removed.
@@ -125,6 +125,10 @@ final class PlanExecution {
                     journal.setAside(groupId);
                 }
             }
+            restarted.values().stream()
+                    .filter(group -> group.getSetAsideNumber() != 0)
+                    .forEach(group -> journal.takeBack(
+                            group.getGroupId(), node.setAside(group.getGroupId(), group.getSetAsideNumber()), CONFIG));
             restarted.values().forEach(group -> restart(logs, group));
         }
         writePeers();

@@ -51,7 +51,7 @@ final class Planner {
                 .filter(known -> !known.isEmpty())
                 .findFirst()
                 .orElse(List.of());
-        registryCopies = new Copies(survivors.copiesOf(Survey.REGISTRY), founders);
+        registryCopies = Copies.of(survivors.copiesOf(Survey.REGISTRY), founders);
         registrySource = registryCopies
                 .best()
                 .filter(copy -> copy.log().getLastIndex() > 0)
@@ -156,7 +156,7 @@ final class Planner {
     }
 
     private PlannedGroup decide(SurveyedPartition partition) {
-        Copies copies = new Copies(survivors.copiesOf(partition.getGroupId()), partition.getFoundersList());
+        Copies copies = Copies.of(survivors.copiesOf(partition.getGroupId()), partition.getFoundersList());
         PlannedGroup.Builder group = keepingBest(copies)
                 .setGroupId(partition.getGroupId())
                 .setTopic(partition.getTopic())
@@ -189,6 +189,7 @@ final class Planner {
         copies.best().ifPresent(copy -> group.setLastTerm(copy.log().getLastTerm())
                 .setLastIndex(copy.log().getLastIndex())
                 .setNextOffset(copy.log().getNextOffset())
+                .setSetAsideNumber(copy.log().getSetAsideNumber())
                 .setDamaged(!copy.isIntact()));
         return group;
     }
@@ -196,6 +197,8 @@ final class Planner {
     /** The best log need not have the records behind the damage of another one, nor those of another life. */
     private Set<Integer> withMoreSetAside(long groupId, Optional<Copies.Copy> best) {
         Set<Integer> nodes = new TreeSet<>(survivors.withLogSetAside(groupId));
+        best.filter(copy -> copy.log().getSetAsideNumber() != 0)
+                .ifPresent(copy -> nodes.remove(copy.node().value()));
         survivors.copiesOf(groupId).stream()
                 .filter(copy -> !best.equals(Optional.of(copy)))
                 .filter(copy -> !copy.isIntact() || survivors.knowOfAnotherLife())

@@ -55,8 +55,8 @@ public final class Recovery {
                 .forEach(log -> lines.add("group " + log.getGroupId() + " is damaged: " + log.getDamage()));
         node.logsSetAside().stream()
                 .findFirst()
-                .ifPresent(log -> lines.add("warning: no plan uses the logs in " + log.getParent()
-                        + ", though they may have records that no other log has; for example, "
+                .ifPresent(log -> lines.add("warning: a plan uses a log in " + log.getParent()
+                        + " only if it is intact and the newest, and the others may have records that no other log has; for example, "
                         + DirectoryAdvice.dumpSetAside(log) + " prints those of one"));
         return lines;
     }

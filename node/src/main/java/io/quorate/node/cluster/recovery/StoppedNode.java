@@ -112,6 +112,24 @@ record StoppedNode(Disk disk, DataDirectory directory, String clusterId, NodeId 
                 .toList();
     }
 
+    /** The numbers N of the group's logs in {@code set-aside/group-ID-N}. */
+    List<Integer> numbersSetAside(long groupId) {
+        return logsSetAside().stream()
+                .map(log -> String.valueOf(log.getFileName()))
+                .filter(name -> name.matches("group-" + groupId + "-[1-9][0-9]{0,8}"))
+                .map(name -> Integer.valueOf(name.split("-", 3)[2]))
+                .sorted()
+                .toList();
+    }
+
+    Path setAside(long groupId, int number) {
+        return root().resolve(DataDirectory.SET_ASIDE).resolve("group-" + groupId + "-" + number);
+    }
+
+    LogStore dryRunSetAside(long groupId, int number) {
+        return dryRun(Journal.read(disk, setAside(groupId, number), new WriteBuffer(BUFFER_BYTES)), groupId);
+    }
+
     List<Path> logsSetAside() {
         Path aside = root().resolve(DataDirectory.SET_ASIDE);
         try {

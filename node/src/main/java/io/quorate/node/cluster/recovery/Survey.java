@@ -21,10 +21,13 @@ import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.replication.hosting.LogTenure;
+import io.quorate.raft.Membership;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.Payload;
 import io.quorate.raft.log.TermStarts;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -32,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
@@ -100,8 +104,52 @@ final class Survey {
                 .setRemoved(peer.removed())
                 .setStart(peer.seen().map(Stamp::start).orElse(0))
                 .setRenewal(peer.seen().map(Stamp::renewal).orElse(0)));
-        node.groups(journal).forEach(groupId -> report.addLogs(survey(groupId).setGroupId(groupId)));
+        SortedMap<Long, SurveyedLog.Builder> logs = new TreeMap<>();
+        node.groups(journal).forEach(groupId -> logs.put(groupId, survey(groupId)));
+        for (long groupId : report.getSetAsideList()) {
+            SurveyedLog.Builder inUse = logs.getOrDefault(groupId, SurveyedLog.newBuilder());
+            if (!isOfVoter(inUse)) {
+                node.numbersSetAside(groupId)
+                        .forEach(number -> surveySetAside(groupId, number, logs.getOrDefault(groupId, inUse))
+                                .ifPresent(newer -> logs.put(groupId, newer)));
+            }
+        }
+        logs.forEach((groupId, log) -> report.addLogs(log.setGroupId(groupId)));
         return report.build();
+    }
+
+    /** Any other log is damaged, or a copy that has not caught up. The one that it has replaced may have more. */
+    private boolean isOfVoter(SurveyedLog.Builder log) {
+        if (!log.getDamage().isEmpty() || !log.hasTenure() || log.getLastIndex() == 0) {
+            return false;
+        }
+        return log.getMembership().isEmpty()
+                ? log.getTenure() == 0
+                : Membership.decode(Payload.wrap(log.getMembership().toByteArray()))
+                        .filter(members -> members.voters().contains(MemberId.of(node.id(), log.getTenure())))
+                        .isPresent();
+    }
+
+    /**
+     * Returns a log in set-aside if it is intact, and newer than the best so far. It has no tenure and no committed
+     * offset, because it may be from a history that was given up.
+     */
+    private Optional<SurveyedLog.Builder> surveySetAside(long groupId, int number, SurveyedLog.Builder best) {
+        try (LogStore store = node.dryRunSetAside(groupId, number)) {
+            SurveyedLog.Builder log = intactPart(store, Optional.empty());
+            boolean isNewer = log.getLastTerm() > best.getLastTerm()
+                    || log.getLastTerm() == best.getLastTerm() && log.getLastIndex() > best.getLastIndex();
+            if (!isNewer || DamagedEntries.find(store).isPresent()) {
+                return Optional.empty();
+            }
+            addContents(groupId, GroupLog.of(store), log);
+            return Optional.of(log.setSetAsideNumber(number)
+                    .setTerm(Math.max(log.getTerm(), best.getTerm()))
+                    .setHighestTenure(Math.max(log.getHighestTenure(), best.getHighestTenure())));
+        } catch (StorageException unusable) {
+            // Operators delete and change these files. The plan names the directory.
+            return Optional.empty();
+        }
     }
 
     private static MemberDisk.Builder member(NodeId id, int admission, long diskId) {
@@ -149,18 +197,24 @@ final class Survey {
             }
             return unusable(fault);
         }
-        LogTenure tenure = LogTenure.of(node.disk(), node.root(), node.id(), groupId, group);
+        LogTenure tenure = addContents(groupId, group, log);
         // A plan has made this node the only voter. That does not show that the log has all committed entries.
         if (unserved.isEmpty()) {
             (groupId == REGISTRY ? known.admission() : tenure.current()).ifPresent(log::setTenure);
         }
+        return log;
+    }
+
+    private LogTenure addContents(long groupId, GroupLog group, SurveyedLog.Builder log) {
+        LogTenure tenure = LogTenure.of(node.disk(), node.root(), node.id(), groupId, group);
         tenure.members()
                 .ifPresent(members ->
                         log.setMembership(ByteString.copyFrom(members.encode().toByteArray())));
         if (groupId == REGISTRY && log.getLastIndex() > 0) {
             report.setRegistry(describe(replay(group)));
         }
-        return log.setHighestTenure(tenure.highest());
+        log.setHighestTenure(tenure.highest());
+        return tenure;
     }
 
     private static SurveyedLog.Builder intactPart(LogStore store, Optional<Damage> damage) {

@@ -26,7 +26,7 @@ class CopiesTest {
     }
 
     private static long vouched(Copies.Copy one, Copies.Copy other) {
-        return new Copies(List.of(one, other), List.of(1, 2, 3, 4, 5)).committedOffset();
+        return Copies.of(List.of(one, other), List.of(1, 2, 3, 4, 5)).committedOffset();
     }
 
     /** Figure 8 of the paper: the leader of term 4 has committed entries of term 2, and node 2 was catching up. */
