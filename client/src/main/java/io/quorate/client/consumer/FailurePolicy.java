@@ -13,8 +13,13 @@ import java.util.function.Predicate;
  * Immutable: start with {@link #stop}, {@link #skip} or {@link #deadLetter}, and each {@code with} method returns a copy.
  *
  * <p>A member keeps its partitions during a backoff. Attempts are counted in memory, so a new owner of the partition
- * begins at the first one. An {@link Error} or an interrupt always ends the run, and the record comes again.
- * No record is given up for an exception that its handler throws while the client closes.
+ * begins at the first one. Each attempt, the listener and the dead letter get the bytes of the log, even if the handler
+ * has changed the record's arrays.
+ *
+ * <p>Some failures say nothing about the record, so they end the run, and the record comes again: an {@link Error}, an
+ * interrupt, a refusal of {@link IdempotentHandler}, and a producer that has stopped at another record. The last three
+ * also count as the cause of another exception. Nor is a record given up for an exception that its handler throws while
+ * the client closes.
  */
 public final class FailurePolicy {
     /** The fate of a record that is given up. */

@@ -4,6 +4,8 @@ package io.quorate.client.consumer;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.client.consumer.ConsumedRecord.Origin;
+import io.quorate.client.internal.checkpoint.CheckpointException;
+import io.quorate.client.internal.checkpoint.Overtaking;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -12,7 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives each record its effect exactly once, however often it is delivered. Pass it to {@link Consumer#runBatches}.
+ * Gives each record its effect exactly once, however often it is delivered. Pass it to {@link Consumer#runBatches},
+ * or call it with single records from the handler of {@link Consumer#run}.
  *
  * <p>The effects of a list of records and the checkpoint after them are one transaction. It succeeds only if no other
  * process has moved the checkpoint meanwhile. So a former owner that wakes up in the middle of its work doubles nothing.
@@ -76,7 +79,8 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
 
     /**
      * @param records the result of one {@link Consumer#poll}
-     * @throws IllegalStateException if the store has lost earlier records. Nothing has changed then
+     * @throws IllegalStateException if the store has lost earlier records, or a parallel handler still has one. Nothing
+     *         has changed then, and a {@link FailurePolicy} gives no record up for it
      */
     @Override
     public void handle(List<ConsumedRecord> records) throws Exception {
@@ -94,7 +98,7 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
         while (!applyAfter(stored, known, records)) {
             Optional<StoredCheckpoint> newer = store.loadWithGeneration(partition);
             if (newer.equals(stored)) {
-                throw new IllegalStateException(
+                throw new CheckpointException(
                         "the store refuses to advance " + partition + ", although its checkpoint has not changed");
             }
             stored = newer;
@@ -122,7 +126,7 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
                 + ", which the consumer has passed; it may have been restored";
         if (offset < known || strict) {
             String skip = offset >= known ? ". If they were skipped on purpose, seek to offset " + next.offset() : "";
-            throw new IllegalStateException(hole + ". To catch up, open a new consumer with"
+            throw new CheckpointException(hole + ". To catch up, open a new consumer with"
                     + " ConsumerConfig.withCheckpoints, or seek to offset " + offset + skip);
         }
         // Only the group's commit is ahead, which it also is after a reset or behind records that were left out.
@@ -141,6 +145,13 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
                 .toList();
         if (fresh.isEmpty()) {
             return true;
+        }
+        if (Overtaking.isCurrent()) {
+            throw new CheckpointException(
+                    "the checkpoint after record " + fresh.get(0).offset() + " of "
+                            + fresh.get(0).partition()
+                            + " would cover an earlier record that a parallel handler has not"
+                            + " finished; pass the store to ConsumerConfig.withCheckpoints, which keeps each partition in order");
         }
         checkNoHole(stored.map(StoredCheckpoint::checkpoint), known, fresh.get(0));
         ConsumedRecord last = fresh.get(fresh.size() - 1);
@@ -179,7 +190,7 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
         String cure = "set the stored checkpoint to offset " + first.offset();
         if (first.origin().afterChangedHistory()
                 && (own == null || !own.origin().equals(first.origin()))) {
-            throw new IllegalStateException(doubt + ". To process them, " + cure);
+            throw new CheckpointException(doubt + ". To process them, " + cure);
         }
         LOG.warn("{}. The handler takes them for processed. If the checkpoint is older than they are, {}", doubt, cure);
     }

@@ -4,6 +4,7 @@ package io.quorate.client.internal.consumer;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.consumer.CheckpointStore;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.net.ClientLoop;
@@ -54,6 +55,11 @@ public record ConsumerParts(
     /** Whether a process that is started later may skip more records than this one. */
     public boolean hasMovingStart() {
         return config.start() instanceof Position.Latest || config.start() instanceof Position.Since;
+    }
+
+    /** Whether a partition may have only one unfinished record, because a checkpoint covers all earlier ones. */
+    boolean finishesInOrder() {
+        return config.checkpoints().filter(CheckpointStore.class::isInstance).isPresent();
     }
 
     public Cluster cluster() {

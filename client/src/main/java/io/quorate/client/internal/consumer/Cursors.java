@@ -9,6 +9,7 @@ import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.CheckpointSource;
 import io.quorate.client.consumer.ConsumedRecord.Origin;
 import io.quorate.client.consumer.Consumer;
+import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.Gap;
 import io.quorate.client.consumer.PartitionListener;
 import io.quorate.client.consumer.StoredCheckpoint;
@@ -23,6 +24,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -68,21 +70,44 @@ final class Cursors {
         return !changed.isEmpty();
     }
 
+    /**
+     * Whether the changes have to wait for all handlers. A listener is promised that none runs. And a member that has
+     * lost its partitions must not join anew while the handler still hangs that has cost it them.
+     */
+    boolean changesNeedRest() {
+        return !listener.equals(ConsumerConfig.DEFAULT.listener())
+                || changed.stream().anyMatch(claim -> claim.state() == Claim.State.LOST && !claim.isDeleted());
+    }
+
     /** Carries out the changes that the assigner has posted. No record may be under way. */
     void update(Consumer consumer) {
+        update(consumer, claim -> false);
+    }
+
+    /**
+     * Carries out the changes of those partitions that are at rest. Returns whether there were any.
+     *
+     * @param busy whether records of a claim are under way
+     */
+    boolean update(Consumer consumer, Predicate<Claim> busy) {
         if (!hasChanges()) {
-            return;
+            return false;
         }
-        List<Claim> ended = changed.stream()
-                .filter(claim -> claim.state() != Claim.State.OWNED)
-                .toList();
-        ended.forEach(changed::remove);
-        try {
-            giveUp(consumer, ended.stream().filter(this::isOpen).toList());
-        } finally {
-            assigner.release(ended);
+        List<Claim> ended = new ArrayList<>();
+        List<Claim> begun = new ArrayList<>();
+        changed.forEach(claim -> (claim.state() == Claim.State.OWNED ? begun : ended).add(claim));
+        ended.removeIf(busy);
+        if (!ended.isEmpty()) {
+            ended.forEach(changed::remove);
+            try {
+                giveUp(consumer, ended.stream().filter(this::isOpen).toList());
+            } finally {
+                assigner.release(ended);
+            }
         }
-        open(consumer, List.copyOf(changed));
+        begun.removeIf(claim -> cursors.containsKey(claim.partition()));
+        open(consumer, begun);
+        return !ended.isEmpty() || !begun.isEmpty();
     }
 
     void giveUpAll(Consumer consumer) {
@@ -119,7 +144,7 @@ final class Cursors {
             }
             tell(listener::onAssigned, consumer, claims);
             told = true;
-            changed.clear();
+            claims.forEach(changed::remove);
         } finally {
             if (!told) {
                 // The application is not ready for these partitions. The next poll offers them again.

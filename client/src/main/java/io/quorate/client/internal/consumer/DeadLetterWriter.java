@@ -14,6 +14,9 @@ import org.slf4j.LoggerFactory;
 
 /** Appends the dead letters of one run to their topic. */
 final class DeadLetterWriter {
+    /** The cause of a record that has expired. */
+    static final String EXPIRED = "the record has outlived its time to live";
+
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetterWriter.class);
 
     private final String topic;
@@ -34,22 +37,9 @@ final class DeadLetterWriter {
     /** @param cause empty if the record has expired */
     CompletableFuture<AppendResult> send(Task task, Optional<Exception> cause) {
         DeadLetter.Reason reason = cause.isPresent() ? DeadLetter.Reason.FAILED : DeadLetter.Reason.EXPIRED;
-        return producer.send(DeadLetter.of(task.record, group, reason, task.attempts, describe(cause))
-                .toRecord());
-    }
-
-    static String describe(Optional<Exception> cause) {
-        if (cause.isEmpty()) {
-            return "the record has outlived its time to live";
-        }
-        StringBuilder text = new StringBuilder(cause.get().toString());
-        // The limit also ends a chain of causes that is a circle.
-        for (Throwable inner = cause.get().getCause();
-                inner != null && text.length() <= DeadLetter.MAX_CAUSE_LENGTH;
-                inner = inner.getCause()) {
-            text.append("; caused by ").append(inner);
-        }
-        return text.toString();
+        String text = cause.map(Causes::describe).orElse(EXPIRED);
+        return producer.send(
+                DeadLetter.of(task.logged(), group, reason, task.attempts, text).toRecord());
     }
 
     /** The exception that ends the run, because this dead letter was not acknowledged. */

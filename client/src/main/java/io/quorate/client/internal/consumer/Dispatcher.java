@@ -8,6 +8,7 @@ import io.quorate.client.QuorateException.Kind;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.Consumer.ProducingHandler;
 import io.quorate.client.consumer.FailurePolicy;
+import io.quorate.client.internal.checkpoint.Overtaking;
 import io.quorate.client.internal.net.Durations;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -36,8 +37,9 @@ import org.slf4j.LoggerFactory;
  *   └─ backoff ◄─┴──► given up ──► skipped, or its dead letter is acknowledged ────┘
  * </pre>
  *
- * The next record of a key is ready when this one has returned or is given up. Any other outcome is a failure of the run:
- * the record stays unfinished, and nothing further starts.
+ * The next record of a key is ready when this one has returned or is finished. Being given up is not enough: the dead
+ * letter may be refused, and a checkpoint of the next record would cover this one. Any other outcome is a failure of the
+ * run: the record stays unfinished, and nothing further starts.
  */
 final class Dispatcher {
     /** The result of a handler that has produced nothing. */
@@ -47,6 +49,9 @@ final class Dispatcher {
     private static final FailurePolicy NO_POLICY = FailurePolicy.stop().withAttempts(1);
     /** How long a handover goes on to start records that lie before finished ones. It fits into the shortest close. */
     private static final long FILL_NANOS = PollingConsumer.GRACE_NANOS / 2;
+
+    /** How often a handover that waits for its records looks at the clock. */
+    static final long HANDOVER_TICK_NANOS = FILL_NANOS / 5;
 
     private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -144,6 +149,32 @@ final class Dispatcher {
         return mayStart() && start(windows.start());
     }
 
+    /** As {@link #startNext}, for a record that lets a partition commit more before it is handed over. */
+    boolean startHole() {
+        return mayStart() && start(windows.startHole(this::isFilling));
+    }
+
+    private boolean isFilling(Window window) {
+        return window.claim().state() == Claim.State.REVOKED
+                && window.nanosInHandover(parts.loop().nanoTime()) < FILL_NANOS;
+    }
+
+    /** Whether a partition that the consumer is to give up has to wait for its records. */
+    boolean isBusyWith(Claim claim) {
+        return windows.of(claim)
+                .filter(window -> (isFilling(window) && window.hasHole())
+                        || underWay.stream()
+                                .anyMatch(task -> task.window == window && (task.inHandler || !isLost(task))))
+                .isPresent();
+    }
+
+    /** Forgets the partitions that the consumer has given up. */
+    void dropClosed() {
+        underWay.removeIf(task -> task.window.cursor().isClosed());
+        noteOldest();
+        windows.dropClosed();
+    }
+
     private boolean mayStart() {
         return failure == null && running < parts.config().parallelism();
     }
@@ -153,15 +184,27 @@ final class Dispatcher {
             return false;
         }
         if (hasExpired(task)) {
-            windows.release(task);
-            guard(() -> giveUp(task, Optional.empty()));
+            guard(() -> expire(task));
             return true;
         }
         task.attempts++;
+        task.inHandler = true;
         begin(task);
         threads.execute(() -> call(task));
         running++;
         return true;
+    }
+
+    /** The expired records that follow go along. One round trip for each dead letter would never clear a backlog. */
+    private void expire(Task first) {
+        giveUp(first, Optional.empty());
+        if (deadLetters.isPresent() && !parts.finishesInOrder()) {
+            for (Task task = first.next;
+                    task != null && hasExpired(task) && task.window.startEarly(task);
+                    task = task.next) {
+                giveUp(task, Optional.empty());
+            }
+        }
     }
 
     private boolean hasExpired(Task task) {
@@ -181,26 +224,40 @@ final class Dispatcher {
 
     /** On a handler's thread. */
     private void call(Task task) {
+        // Read once: the task belongs to the polling thread again as soon as its result is posted.
+        boolean overtakes = task.overtakes;
+        if (overtakes) {
+            Overtaking.begin();
+        }
         try {
-            CompletionStage<?> produced = handler.handle(task.record);
+            CompletionStage<?> produced = handler.handle(task.restored());
             post(() -> onReturned(task, produced));
         } catch (Throwable thrown) {
+            if (!(thrown instanceof InterruptedException) && Causes.includeInterrupt(thrown)) {
+                // The handler has taken the interrupt from the thread, and the caller of run may not look for it.
+                Thread.currentThread().interrupt();
+            }
             boolean byInterrupt = Thread.currentThread().isInterrupted() || thrown instanceof InterruptedException;
             post(() -> onThrown(task, thrown, byInterrupt));
+        } finally {
+            if (overtakes) {
+                Overtaking.end();
+            }
         }
     }
 
     @SuppressWarnings("ReferenceEquality") // only the constant is known to be complete
     private void onReturned(Task task, CompletionStage<?> produced) {
-        running--;
-        end(task);
+        leaveHandler(task);
         requireNonNull(produced, "the handler has returned null; return a completed future if it sends nothing");
-        windows.release(task);
         if (produced == NOTHING) {
             windows.finish(task);
-        } else {
-            await(task, produced, () -> windows.finish(task), error -> onNotAcknowledged(task, error));
+            return;
         }
+        if (!parts.finishesInOrder()) {
+            windows.release(task);
+        }
+        await(task, produced, () -> windows.finish(task), error -> onNotAcknowledged(task, error));
     }
 
     private void await(Task task, CompletionStage<?> stage, Runnable onDone, Consumer<Throwable> onError) {
@@ -219,6 +276,12 @@ final class Dispatcher {
         }));
     }
 
+    private void leaveHandler(Task task) {
+        running--;
+        task.inHandler = false;
+        end(task);
+    }
+
     private void end(Task task) {
         underWay.remove(task);
         limit.onHandled(task.window.claim(), task.record, parts.loop().nanoTime() - task.startNanos);
@@ -227,7 +290,8 @@ final class Dispatcher {
     /** No retry follows, since the handler may have got later records of the key. */
     private void onNotAcknowledged(Task task, Throwable error) {
         if (error instanceof QuorateException refusal
-                && (refusal.kind() == Kind.RECORD_TOO_LARGE || refusal.kind() == Kind.INVALID_ARGUMENT)) {
+                && (refusal.kind() == Kind.RECORD_TOO_LARGE || refusal.kind() == Kind.INVALID_ARGUMENT)
+                && !Causes.hitEveryRecord(refusal)) {
             giveUp(task, Optional.of(refusal));
         } else {
             // Not the fault of this record: an outage would make the policy give up one record after the other.
@@ -237,9 +301,8 @@ final class Dispatcher {
     }
 
     private void onThrown(Task task, Throwable thrown, boolean byInterrupt) {
-        running--;
-        end(task);
-        if (byInterrupt || interrupted || !(thrown instanceof Exception cause)) {
+        leaveHandler(task);
+        if (byInterrupt || interrupted || Causes.hitEveryRecord(thrown) || !(thrown instanceof Exception cause)) {
             failAt(task, thrown);
             return;
         }
@@ -261,7 +324,6 @@ final class Dispatcher {
             return;
         }
         if (backoff.isEmpty()) {
-            windows.release(task);
             giveUp(task, Optional.of(cause));
             return;
         }
@@ -290,8 +352,13 @@ final class Dispatcher {
     }
 
     private void onGivenUp(Task task, Optional<Exception> cause, String fate) {
-        policy.listener().onGivenUp(task.record, cause, task.attempts);
-        LOG.warn("{} {} after {} attempts: {}", task, fate, task.attempts, DeadLetterWriter.describe(cause));
+        policy.listener().onGivenUp(task.restored(), cause, task.attempts);
+        LOG.warn(
+                "{} {} after {} attempts: {}",
+                task,
+                fate,
+                task.attempts,
+                cause.map(Causes::describeForLog).orElse(DeadLetterWriter.EXPIRED));
         windows.finish(task);
     }
 
@@ -306,7 +373,8 @@ final class Dispatcher {
         if (failure == null) {
             failure = thrown;
         } else {
-            LOG.debug("a further failure while the run ends; its record comes again", thrown);
+            LOG.debug(
+                    "a further failure while the run ends; its record comes again: {}", Causes.describeForLog(thrown));
         }
     }
 

@@ -168,10 +168,8 @@ public class PollingConsumer implements Consumer {
         inbox.setBusySince(OptionalLong.of(now));
         checkNotInterrupted();
         Optional<QuorateException> failure = inbox.failure();
-        if (cursors.hasChanges()) {
-            run.settle(window -> window.claim().state() == Claim.State.REVOKED);
-            cursors.update(this);
-            windows.dropClosed();
+        boolean changing = cursors.hasChanges();
+        if (changing && carryOutChanges(run, failure.isPresent())) {
             return;
         }
         if (failure.isPresent()) {
@@ -188,8 +186,21 @@ public class PollingConsumer implements Consumer {
             if (mayTake && windows.wantsRecords()) {
                 parts.demand().want();
             }
-            await(mayTake, Math.min(RUN_WAIT_NANOS, windows.nanosUntilRetry(loop.nanoTime())));
+            long longest = changing ? Dispatcher.HANDOVER_TICK_NANOS : RUN_WAIT_NANOS;
+            await(mayTake, Math.min(longest, windows.nanosUntilRetry(loop.nanoTime())));
         }
+    }
+
+    /** Returns false if all changes wait for records under way. The other partitions go on meanwhile. */
+    private boolean carryOutChanges(Dispatcher run, boolean failed) {
+        if (failed || cursors.changesNeedRest()) {
+            run.settle(window -> window.claim().state() == Claim.State.REVOKED);
+            cursors.update(this);
+        } else if (!cursors.update(this, run::isBusyWith)) {
+            return run.startHole();
+        }
+        run.dropClosed();
+        return true;
     }
 
     @Override

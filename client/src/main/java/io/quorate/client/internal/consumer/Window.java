@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
@@ -24,6 +25,7 @@ final class Window {
 
     private final Cursor cursor;
     private final boolean byKey;
+    private final boolean restores;
     /** In the order of their offsets. */
     private final Set<Task> unfinished = new LinkedHashSet<>();
 
@@ -40,9 +42,16 @@ final class Window {
     /** A seek that waits until all records before {@code startedEnd} are finished. */
     private Optional<Position> seek = Optional.empty();
 
-    Window(Cursor cursor, boolean byKey) {
+    /** Whether it has had tasks that do not wait for each other. */
+    private boolean unordered;
+
+    /** When the handover of the partition began. */
+    private OptionalLong revokedNanos = OptionalLong.empty();
+
+    Window(Cursor cursor, ConsumerParts parts) {
         this.cursor = cursor;
-        this.byKey = byKey;
+        this.byKey = parts.config().parallelism() > 1 && !parts.finishesInOrder();
+        this.restores = parts.config().failurePolicy().isPresent();
     }
 
     Cursor cursor() {
@@ -57,13 +66,15 @@ final class Window {
         // A copy, since the handler gets the array.
         ByteBuffer key =
                 byKey ? record.key().map(held -> ByteBuffer.wrap(held.clone())).orElse(null) : WHOLE_PARTITION;
-        Task task = new Task(this, record, key);
+        Task task = new Task(this, record, key, restores);
         Task previous = key == null ? null : lastOfKey.put(key, task);
         if (previous == null) {
             ready.add(task);
         } else {
             previous.next = task;
+            task.behind = true;
         }
+        unordered |= key == null || lastOfKey.size() > 1;
         unfinished.add(task);
         takenEnd = record.offset() + 1;
         bytes += task.bytes;
@@ -81,20 +92,51 @@ final class Window {
             return null;
         }
         startedEnd = Math.max(startedEnd, task.offset() + 1);
+        task.overtakes = unordered && firstOffset() < task.offset();
         return ready.remove();
+    }
+
+    /** Starts a task that is behind. It must not go to the handler. Returns false if a seek keeps it from starting. */
+    boolean startEarly(Task task) {
+        if (seek.isPresent()) {
+            return false;
+        }
+        task.early = true;
+        startedEnd = Math.max(startedEnd, task.offset() + 1);
+        return true;
+    }
+
+    /** Whether a task is ready that lies before others that were started. */
+    boolean hasHole() {
+        Task task = ready.peek();
+        return task != null && task.offset() < startedEnd;
+    }
+
+    /** How long the handover has lasted, counted from the first call. */
+    long nanosInHandover(long nowNanos) {
+        revokedNanos = OptionalLong.of(revokedNanos.orElse(nowNanos));
+        return nowNanos - revokedNanos.getAsLong();
     }
 
     void retry(Task task) {
         ready.add(task);
     }
 
-    /** The handler will not get this record again, so the next one of its key may follow. */
+    /** The next task of this key may follow as soon as all earlier ones are released too. A second call does nothing. */
     void release(Task task) {
-        if (task.next != null) {
-            ready.add(task.next);
-            task.next = null;
-        } else if (task.key != null) {
-            lastOfKey.remove(task.key, task);
+        task.released = true;
+        for (Task first = task; first != null && first.released && !first.behind; ) {
+            Task next = first.next;
+            first.next = null;
+            if (next != null) {
+                next.behind = false;
+                if (!next.early) {
+                    ready.add(next);
+                }
+            } else if (first.key != null) {
+                lastOfKey.remove(first.key, first);
+            }
+            first = next;
         }
     }
 

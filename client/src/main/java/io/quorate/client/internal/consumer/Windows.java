@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
@@ -62,8 +63,7 @@ final class Windows {
         }
         List<ConsumedRecord> records = cursor.take(parts.config().maxPollRecords(), nowNanos, window == null);
         if (!records.isEmpty()) {
-            Window filled = all.computeIfAbsent(
-                    cursor, own -> new Window(own, parts.config().parallelism() > 1));
+            Window filled = all.computeIfAbsent(cursor, own -> new Window(own, parts));
             bytes -= filled.bytes();
             records.forEach(filled::add);
             bytes += filled.bytes();
@@ -147,7 +147,16 @@ final class Windows {
         offer(task.window);
     }
 
+    /** The window of this claim; empty if it has no unfinished record. */
+    Optional<Window> of(Claim claim) {
+        return Optional.ofNullable(cursors.all().get(claim.partition()))
+                .filter(cursor -> cursor.claim() == claim)
+                .map(all::get);
+    }
+
+    /** Also releases the task. */
     void finish(Task task) {
+        release(task);
         Window window = task.window;
         window.finish(task);
         bytes -= task.bytes;

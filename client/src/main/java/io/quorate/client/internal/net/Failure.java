@@ -45,6 +45,9 @@ public record Failure(
     /** This key is in the metadata if the node does not have the method. */
     public static final String UNIMPLEMENTED = "unimplemented";
 
+    /** This key is in the metadata of a record that fails only because its producer has stopped at another one. */
+    public static final String PRODUCER_STOPPED = "producer_stopped";
+
     private static final String DOMAIN = "quorate";
     private static final long LONGEST_PAUSE_SECONDS = 60;
     private static final Metadata.Key<com.google.rpc.Status> DETAILS = Metadata.Key.of(

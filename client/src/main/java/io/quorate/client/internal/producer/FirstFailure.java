@@ -4,6 +4,8 @@ package io.quorate.client.internal.producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Outcome;
+import io.quorate.client.internal.net.Failure;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Stops a producer {@linkplain ProducerConfig#withStopAtFailure at its first failure}, if it is to. Thread-safe. */
@@ -37,7 +39,9 @@ final class FirstFailure {
                 "not sent, because the producer has stopped at a failure: " + cause.getMessage(),
                 false,
                 Outcome.NOT_APPLIED,
-                cause);
+                cause,
+                Map.of(Failure.PRODUCER_STOPPED, "true"),
+                null);
     }
 
     /** The error for a new record; null while the producer takes records. */
