@@ -155,4 +155,28 @@ class GroupMemberTest {
                     client.groups().offsets("rare").get(0).checkpoint());
         }
     }
+
+    @Test
+    @DisplayName("joins anew while one of its topics is deleted, goes on with the other, and reads it when it is back")
+    void joinsAnewWithoutTopic() {
+        cluster.createTopic("kept", 1);
+        cluster.createTopic("dropped", 1);
+        ConsumerConfig impatient = ConsumerConfig.DEFAULT
+                .withProcessingTimeout(Duration.ofSeconds(1))
+                .withGapHandler(gap -> {});
+        try (GroupConsumer member = cluster.client().consumer("anew", List.of("kept", "dropped"), impatient)) {
+            cluster.client().admin().deleteTopic("dropped");
+            Patience.untilPresent(
+                    () -> Optional.of(cluster.client().groups().describe("anew").members())
+                            .filter(List::isEmpty),
+                    () -> "the member has not left after its processing timeout");
+
+            append("kept");
+            assertEquals("kept", next(member).partition().topic());
+
+            cluster.createTopic("dropped", 1);
+            append("dropped");
+            assertEquals("dropped", next(member).partition().topic());
+        }
+    }
 }

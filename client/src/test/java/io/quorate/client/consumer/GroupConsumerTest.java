@@ -201,6 +201,21 @@ class GroupConsumerTest extends ConsumerFixture {
     }
 
     @Test
+    @DisplayName("keeps trying to join anew while an older coordinator refuses it for a deleted topic")
+    void joinsAnewAtOlderNode() {
+        GroupConsumer member = join(config);
+        String id = member.memberId();
+        member.pause(Set.of(FIRST, SECOND));
+
+        coordinator.helloRefusals.add(ScriptedCoordinator.refusal("UNKNOWN_TOPIC", Map.of()));
+        coordinator.expel("UNKNOWN_MEMBER");
+
+        idleUntil(member, () -> coordinator.hellos.stream()
+                .anyMatch(hello -> !hello.getMemberId().equals(id)));
+        assertEquals(List.of(), List.copyOf(coordinator.helloRefusals));
+    }
+
+    @Test
     @DisplayName("leaves while its application hangs, without committing the record in its hands, and comes back")
     void hang() throws Exception {
         GroupConsumer member = join(config.withProcessingTimeout(Duration.ofMillis(400)));

@@ -41,6 +41,7 @@ final class ScriptedCoordinator {
 
     final Queue<StatusRuntimeException> commitRefusals = new ConcurrentLinkedQueue<>();
     final Queue<StatusRuntimeException> leaveRefusals = new ConcurrentLinkedQueue<>();
+    final Queue<StatusRuntimeException> helloRefusals = new ConcurrentLinkedQueue<>();
     /** The answer to GetOffsets. */
     final List<GroupPartition> offsets = new CopyOnWriteArrayList<>();
 
@@ -160,7 +161,9 @@ final class ScriptedCoordinator {
         @Override
         public void onNext(JoinRequest request) {
             synchronized (ScriptedCoordinator.this) {
-                if (served && request.hasHello()) {
+                if (served && request.hasHello() && !helloRefusals.isEmpty()) {
+                    responses.onError(helloRefusals.remove());
+                } else if (served && request.hasHello()) {
                     hello = request.getHello();
                     hellos.add(hello);
                     member = this;

@@ -18,6 +18,8 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Keeps one member connected to its coordinator, whichever node that is, and sends its heartbeats. Loop only. */
 final class JoinStream {
@@ -41,6 +43,9 @@ final class JoinStream {
     /** Each silence in a row adds the first patience, so that a slow coordinator gets to answer in the end. */
     private static final int MAX_SILENCES = 4;
 
+    private static final long TOPIC_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final Logger LOG = LoggerFactory.getLogger(JoinStream.class);
+
     private final CoordinatorRoute route;
     private final LoopTasks tasks;
     private final MemberHello hello;
@@ -55,6 +60,7 @@ final class JoinStream {
 
     private boolean joined;
     private boolean handingOver;
+    private boolean awaitsTopic;
 
     JoinStream(CoordinatorRoute route, LoopTasks tasks, MemberHello hello, Listener listener) {
         this.route = route;
@@ -98,6 +104,16 @@ final class JoinStream {
         close();
         if (route.mayPass(failure) || joined && (!failure.fromServer() || failure.is("FEATURE_NOT_ENABLED"))) {
             plan(route.failed(node, failure), this::connect);
+        } else if (failure.is("UNKNOWN_TOPIC") && hello.getFormerMemberIdsCount() > 0) {
+            // An older coordinator takes a member that joins anew only when all its topics exist.
+            if (!awaitsTopic) {
+                LOG.warn(
+                        "group '{}' cannot be joined anew, and the member keeps trying: {}",
+                        hello.getGroup(),
+                        failure.message());
+            }
+            awaitsTopic = true;
+            plan(TOPIC_RETRY_NANOS, this::connect);
         } else {
             listener.onRefused(failure);
         }

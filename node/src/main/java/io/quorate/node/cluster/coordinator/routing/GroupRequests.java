@@ -167,7 +167,9 @@ final class GroupRequests implements GroupApi {
 
     private void join(
             Coordinator coordinator, GroupMembers.Hello hello, MemberStream stream, Consumer<Result<Boolean>> answer) {
-        lookUp(() -> findTopics(hello.resume() ? List.of() : hello.topics()), answer, known -> {
+        // A member outlives the deletion of a topic, also if it has to join anew meanwhile.
+        boolean returns = hello.resume() || !hello.formerIds().isEmpty();
+        lookUp(() -> findTopics(returns ? List.of() : hello.topics()), answer, known -> {
             if (stream.isOpen()) {
                 Command.Join join = new Command.Join(hello.group(), RequestChecks.profileOf(hello), hello.formerIds());
                 rewind.beforeRead(
