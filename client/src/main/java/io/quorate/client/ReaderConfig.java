@@ -132,10 +132,15 @@ public record ReaderConfig(
         return new ReaderConfig(Position.earliest(), OptionalLong.empty(), 0, false);
     }
 
-    /** The same read with another consistency, and no preferred node. */
+    /**
+     * The same read with another consistency, and no preferred node. A BOUNDED read that is asked for SESSION stays
+     * BOUNDED, which keeps the session too.
+     */
     public ReaderConfig with(ReadConsistency other) {
+        ReadConsistency level =
+                consistency == ReadConsistency.BOUNDED && other == ReadConsistency.SESSION ? consistency : other;
         return new ReaderConfig(
-                position, untilOffset, limit, follow, other, OptionalInt.empty(), maxStaleness, sessionToken);
+                position, untilOffset, limit, follow, level, OptionalInt.empty(), maxStaleness, sessionToken);
     }
 
     /** The same read, from the replica on this node if it can answer. */

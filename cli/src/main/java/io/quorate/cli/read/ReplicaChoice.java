@@ -10,12 +10,17 @@ import java.util.OptionalInt;
 /** The replica that a read asks, and how fresh its answer must be. */
 record ReplicaChoice(ReadConsistency consistency, OptionalInt node, Duration maxStaleness) {
     ReaderConfig applyTo(ReaderConfig config) {
-        ReaderConfig chosen = config.withMaxStaleness(maxStaleness).with(consistency);
+        ReaderConfig chosen = isBounded() ? config.withMaxStaleness(maxStaleness) : config.with(consistency);
         return node.isPresent() ? chosen.preferring(node.getAsInt()) : chosen;
     }
 
     ConsumerConfig applyTo(ConsumerConfig config) {
-        ConsumerConfig chosen = config.withMaxStaleness(maxStaleness).withConsistency(consistency);
+        ConsumerConfig chosen =
+                isBounded() ? config.withMaxStaleness(maxStaleness) : config.withConsistency(consistency);
         return node.isPresent() ? chosen.withPreferredNode(node.getAsInt()) : chosen;
+    }
+
+    private boolean isBounded() {
+        return consistency == ReadConsistency.BOUNDED;
     }
 }

@@ -84,13 +84,21 @@ public final class ConsumerConfig {
         return with(copy -> copy.start = requireNonNull(start, "start"));
     }
 
-    /** Begins each partition at the application's own checkpoint. The commits of a group then only show its lag. */
+    /**
+     * Begins each partition at the application's own checkpoint. The commits of a group then only show its lag.
+     *
+     * <p>With a {@link CheckpointStore}, the handler gets a record only when the one before it in its partition is
+     * finished, because a checkpoint covers all earlier records. Parallel handlers then work on different partitions.
+     */
     public ConsumerConfig withCheckpoints(CheckpointSource checkpoints) {
         return with(copy -> copy.checkpoints = Optional.of(checkpoints));
     }
 
-    /** Which replicas may answer. Default: only the leader. */
+    /** Which replicas may answer. Default: only the leader. SESSION leaves BOUNDED as it is, which keeps the session too. */
     public ConsumerConfig withConsistency(ReadConsistency consistency) {
+        if (values.consistency == ReadConsistency.BOUNDED && consistency == ReadConsistency.SESSION) {
+            return this;
+        }
         return with(copy -> copy.consistency = requireNonNull(consistency, "consistency"));
     }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.ReadConsistency;
+import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.ConsumerConfig.CommitMode;
 import java.time.Duration;
@@ -53,6 +54,21 @@ class ConsumerConfigTest {
         assertEquals(Duration.ofSeconds(4), copy.sessionTimeout());
         assertEquals(Duration.ofSeconds(5), copy.processingTimeout());
         assertEquals(Optional.of("worker-6"), copy.instanceId());
+    }
+
+    @Test
+    @DisplayName("keep a bound when they are asked for a session too, as do those of a reader")
+    void boundAndSession() {
+        Duration bound = Duration.ofSeconds(2);
+
+        assertEquals(
+                ReadConsistency.BOUNDED,
+                DEFAULT.withMaxStaleness(bound)
+                        .withConsistency(ReadConsistency.SESSION)
+                        .consistency());
+        assertEquals(
+                ReaderConfig.fromStart().with(ReadConsistency.SESSION).withMaxStaleness(bound),
+                ReaderConfig.fromStart().withMaxStaleness(bound).with(ReadConsistency.SESSION));
     }
 
     @Test
