@@ -2,6 +2,7 @@
 package io.quorate.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -60,6 +61,21 @@ class OutagesTest extends ProducerFixture {
         assertTrue(error.getMessage().contains("client.advertise"), error.getMessage());
         assertTrue(error.getMessage().contains("withForwarding"), error.getMessage());
         assertEquals(nowhere, error.metadata().get("unreachable_addresses"));
+    }
+
+    @Test
+    @DisplayName("does not blame the address of a node that takes the connection, and is only slow")
+    void slowNode() {
+        cluster = new FakeCluster(3, 1);
+        cluster.metadataLeader = 2;
+        cluster.node(2).mute = true;
+        connect(cluster.uri(1));
+
+        QuorateException error =
+                assertThrows(QuorateException.class, () -> client.admin().createTopic("new", 1, 3));
+
+        assertFalse(error.getMessage().contains("client.advertise"), error.getMessage());
+        assertFalse(error.metadata().containsKey("unreachable_addresses"));
     }
 
     @Test

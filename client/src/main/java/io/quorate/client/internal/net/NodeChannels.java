@@ -3,6 +3,7 @@ package io.quorate.client.internal.net;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.ConnectivityState;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.ManagedChannel;
@@ -85,6 +86,11 @@ final class NodeChannels {
     /** The number of open connections. */
     int size() {
         return links.size();
+    }
+
+    /** Whether a node has completed the handshake of a connection that is still open. */
+    boolean isConnected() {
+        return links.stream().anyMatch(link -> link.channel.getState(false) == ConnectivityState.READY);
     }
 
     /** Whether a connection for requests and sessions was opened by this time. */

@@ -51,6 +51,9 @@ public final class NodeConnection {
     private Optional<Failure> broken = Optional.empty();
 
     private boolean answered;
+    /** Whether a call has failed although its connection stood. */
+    private boolean connected;
+
     private boolean closed;
 
     public NodeConnection(ClientLoop loop, Dialer dialer, Address address, Backoff backoff, ClientMetrics metrics) {
@@ -98,6 +101,11 @@ public final class NodeConnection {
         return answered;
     }
 
+    /** Whether the address has ever led to a node, even to one that was too slow to answer. */
+    public boolean wasReached() {
+        return answered || connected || channels.isConnected();
+    }
+
     /**
      * Numbers the states of the connection. A caller notes the number when its call starts, and passes it to
      * {@link #failed} or {@link #succeeded}.
@@ -111,6 +119,7 @@ public final class NodeConnection {
      */
     public void failed(long callEpoch, Failure failure) {
         boolean tooLate = failure.is("DEADLINE_EXCEEDED");
+        connected |= tooLate && channels.isConnected();
         lastError = tooLate && broken.isPresent()
                 ? failure.message() + "; before that: " + broken.get().message()
                 : failure.message();

@@ -517,8 +517,10 @@ public final class Cluster {
                 addresses.entrySet().stream()
                         .filter(told -> !config.forwarding())
                         .filter(told -> !down.contains(told.getKey()) && !isReached(told.getKey()))
+                        // A node that has answered at another address is used there.
+                        .filter(told -> !aliases.containsValue(told.getKey()))
                         .map(Map.Entry::getValue)
-                        .filter(address -> !connection(address).hasAnswered()
+                        .filter(address -> !connection(address).wasReached()
                                 && !config.bootstrap().contains(address))
                         .toList());
     }
