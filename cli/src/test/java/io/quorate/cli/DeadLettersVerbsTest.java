@@ -21,12 +21,15 @@ import io.quorate.client.consumer.DeadLetter;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.node.server.QuorateServer;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -101,6 +104,50 @@ class DeadLettersVerbsTest {
                 run("dead-letters list dead --all -o json").out().lines().toList();
         assertEquals(2, all.size());
         assertTrue(all.get(1).contains("\"origin\":{\"topic\":\"orders\",\"partition\":0,\"offset\":7}"), all.get(1));
+    }
+
+    @Test
+    @DisplayName("commits and reports exactly the letters that it has sent back when it gets SIGTERM")
+    void signal() throws IOException, InterruptedException {
+        client.admin().createTopic("halves", 2, 1);
+        // The command waits for each of these letters, since the next one is for another partition.
+        topic(
+                "many",
+                IntStream.range(0, 20_000)
+                        .mapToObj(number -> letter("halves", number % 2, "a"))
+                        .toArray(LogRecord[]::new));
+        Process resend = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Main.class.getName(),
+                        "dead-letters",
+                        "resend",
+                        "many",
+                        "--bootstrap=" + server.clientAddress())
+                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .start();
+        try (Consumer watcher =
+                client.consumerOfPartitions(Set.of(new TopicPartition("halves", 1)), ConsumerConfig.DEFAULT)) {
+            watcher.run(record -> watcher.stop());
+            resend.toHandle().destroy();
+            String printed = new String(resend.getInputStream().readAllBytes(), UTF_8);
+
+            assertEquals(143, resend.waitFor());
+            long sent = run("read halves").out().lines().count();
+            assertEquals("sent " + sent + " letters back to halves\n", printed);
+            assertEquals(
+                    sent,
+                    client.groups()
+                            .offsets("dead-letters.many", "many")
+                            .get(0)
+                            .commit()
+                            .orElseThrow()
+                            .offset());
+        } finally {
+            resend.destroyForcibly();
+        }
     }
 
     @Test

@@ -36,6 +36,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -82,12 +84,43 @@ final class DeadLettersResendVerb extends ClientVerb {
     /** When this command began to wait for another one. */
     private OptionalLong waitingSinceNanos = OptionalLong.empty();
 
+    /** Whether the process has got SIGINT or SIGTERM. */
+    private volatile boolean signalled;
+
     DeadLettersResendVerb(CliContext context) {
         super(context);
     }
 
     @Override
     public Integer call() {
+        CountDownLatch ended = new CountDownLatch(1);
+        Thread atSignal = new Thread(() -> onSignal(ended), "quorate-resend-stop");
+        Runtime.getRuntime().addShutdownHook(atSignal);
+        try {
+            return resendAndReport();
+        } finally {
+            ended.countDown();
+            try {
+                Runtime.getRuntime().removeShutdownHook(atSignal);
+            } catch (IllegalStateException shuttingDown) {
+                // The hook runs, and has been waiting for this.
+            }
+        }
+    }
+
+    /** Lets the command commit and report the letters under way. The process ends when this method returns. */
+    private void onSignal(CountDownLatch ended) {
+        signalled = true;
+        try {
+            if (!ended.await(timeout().toMillis(), TimeUnit.MILLISECONDS)) {
+                terminal().error("the cluster has not answered in time; the next run may send the last letters again");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private int resendAndReport() {
         try (QuorateClient client = connectToDestroy()) {
             Backlog backlog = Backlog.of(client.groups(), topic);
             backlog.checkHasLetters(client, timeout());
@@ -115,12 +148,14 @@ final class DeadLettersResendVerb extends ClientVerb {
         ConsumerConfig config =
                 ConsumerConfig.DEFAULT.withCommitMode(CommitMode.MANUAL).withGapHandler(gap -> onGap(backlog, gap));
         try (GroupConsumer member = client.consumer(Backlog.groupOf(topic), topic, config)) {
-            while (!member.isCaughtUp() || waitsForOthers(client, member, ends)) {
+            while (!signalled && (!member.isCaughtUp() || waitsForOthers(client, member, ends))) {
                 List<ConsumedRecord> letters = member.poll(POLL).stream()
                         .filter(record -> record.offset() < ends.getOrDefault(record.partition(), 0L))
                         .toList();
                 try {
-                    letters.forEach(letter -> send(client, backlog, letter));
+                    for (int i = 0; i < letters.size() && !signalled; i++) {
+                        send(client, backlog, letters.get(i));
+                    }
                     awaitSent(backlog);
                 } finally {
                     done.ifPresent(place -> member.commit(List.of(place)));
@@ -215,11 +250,19 @@ final class DeadLettersResendVerb extends ClientVerb {
     private void report() {
         if (output.isJson()) {
             terminal().println(Json.write(Json.object("resent", countsByTopic, "leftOut", others)));
-            return;
+        } else {
+            reportAsText();
         }
+        // After a signal, the process ends as soon as the command does.
+        terminal().flush();
+    }
+
+    private void reportAsText() {
         countsByTopic.forEach((origin, count) ->
                 terminal().println("sent " + count + (count == 1 ? " letter" : " letters") + " back to " + origin));
-        if (countsByTopic.isEmpty()) {
+        if (signalled) {
+            terminal().error("stopped by a signal; the next run sends the remaining letters");
+        } else if (countsByTopic.isEmpty()) {
             terminal().println("no letters to send back");
         }
         if (others > 0) {
