@@ -12,6 +12,7 @@ import io.quorate.client.consumer.Groups;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.admin.BlockingAdmin;
 import io.quorate.client.internal.admin.ClusterAdmin;
+import io.quorate.client.internal.admin.FreshTopics;
 import io.quorate.client.internal.admin.GroupAdmin;
 import io.quorate.client.internal.admin.SecurityCalls;
 import io.quorate.client.internal.consumer.PollingConsumer;
@@ -61,6 +62,7 @@ public final class QuorateClient implements AutoCloseable {
     private final ClientLoop loop;
     private final Cluster cluster;
     private final Admin admin;
+    private final FreshTopics topics;
     private final Groups groups;
     private final AsyncAdmin asyncAdmin;
     private final Set<BatchingProducer> producers = ConcurrentHashMap.newKeySet();
@@ -78,9 +80,10 @@ public final class QuorateClient implements AutoCloseable {
         sessions = new AppendSessions(loop);
         asyncAdmin = new ClusterAdmin(cluster);
         admin = new BlockingAdmin(loop, asyncAdmin);
+        topics = new FreshTopics(cluster);
         groups = new GroupAdmin(cluster);
         readers = new ReaderScope(cluster, new ReadMemory(config.readBufferBytes()), ConcurrentHashMap.newKeySet());
-        consumers = new OpenConsumers(readers, admin, topic -> producer(topic, ProducerConfig.DEFAULT));
+        consumers = new OpenConsumers(readers, topics, topic -> producer(topic, ProducerConfig.DEFAULT));
     }
 
     /**
@@ -156,7 +159,7 @@ public final class QuorateClient implements AutoCloseable {
         checkOpen();
         Failure.prepare();
         BatchFormat format = new BatchFormat(config.compression(), compressors);
-        TopicInfo description = admin.describeTopic(topic);
+        TopicInfo description = topics.describeWith(topic, config.partition().orElse(0));
         int partitions = description.partitions().size();
         if (config.partition().orElse(0) >= partitions) {
             throw new QuorateException(
@@ -224,9 +227,20 @@ public final class QuorateClient implements AutoCloseable {
      */
     public TopicReader reader(String topic, ReaderConfig config) {
         checkOpen();
-        List<PartitionInfo> partitions = admin.describeTopic(topic).partitions();
+        List<PartitionInfo> partitions = describeTopic(topic, config).partitions();
         long growingGroupId = config.follow() ? partitions.get(0).groupId() : 0;
         return reader(topic, partitions.stream().map(PartitionInfo::partition).toList(), config, growingGroupId);
+    }
+
+    /**
+     * Describes a topic for an application that reads each of its partitions by itself. The list of partitions is as
+     * fresh as this read. That of {@link Admin#describeTopic} may come from a node that is cut off.
+     *
+     * @throws QuorateException if there is no such topic, or no node can prove that its description is that fresh
+     */
+    public TopicInfo describeTopic(String topic, ReaderConfig read) {
+        checkOpen();
+        return topics.describe(topic, ReadSource.of(read));
     }
 
     /** As {@link #reader(String, ReaderConfig)}, for some of the partitions. */

@@ -52,6 +52,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
@@ -79,6 +80,10 @@ final class RequestRouter implements NodeApi {
     private final Optional<Topology> topology;
     private final FlightRecorder recorder;
     private final ClusterClock time;
+
+    /** The registry here has every change that was acknowledged before this time; empty until a read has asked. */
+    private OptionalLong currentAtNanos = OptionalLong.empty();
+
     private final ObservedRequests requests;
     private final GroupApi consumerGroups;
     private final Security security;
@@ -325,6 +330,30 @@ final class RequestRouter implements NodeApi {
         } else {
             loop.run(() -> metadata.whenCurrentOrLate(() -> tell(Runnable::run, then)));
         }
+    }
+
+    @Override
+    public void whenFresh(long seenGroupId, OptionalLong maxStalenessMillis, Consumer<Optional<Refusal>> then) {
+        Optional<Refusal> unable = loop.halted() ? Optional.of(halted()) : whyNoRegistry();
+        long nowNanos = loop.clock().nanoTime();
+        if (unable.isPresent() || isFresh(seenGroupId, maxStalenessMillis, nowNanos)) {
+            then.accept(unable);
+            return;
+        }
+        loop.run(() -> metadata.whenCurrent(current -> {
+            if (current) {
+                currentAtNanos = OptionalLong.of(nowNanos);
+            }
+            tell(then, current ? Optional.empty() : Optional.of(PartitionRefusals.mayHaveGrown()));
+        }));
+    }
+
+    private boolean isFresh(long seenGroupId, OptionalLong maxStalenessMillis, long nowNanos) {
+        boolean withinBound = maxStalenessMillis.isEmpty()
+                || (currentAtNanos.isPresent()
+                        && nowNanos - currentAtNanos.getAsLong()
+                                < TimeUnit.MILLISECONDS.toNanos(maxStalenessMillis.getAsLong()));
+        return withinBound && metadata.registry().hasGiven(seenGroupId);
     }
 
     @Override

@@ -118,11 +118,12 @@ abstract class AbstractReadVerb extends ClientVerb {
             return ExitCode.OK;
         }
         try (QuorateClient client = connect()) {
-            List<Integer> numbers = partitions(client, where, selection);
             choice.node().ifPresent(node -> checkReplica(client, where, node));
             Partitions partitions = new Partitions(client, where.topic(), choice, terminal(), timeout());
             SelectionReader reader = new SelectionReader(partitions, selection, printer, terminal(), timeout());
             session.keep(client.session(), () -> {
+                // Within the session, which may have used a partition that some nodes have not heard of.
+                List<Integer> numbers = numbers(partitions, where, selection);
                 if (!follow) {
                     reader.read(numbers);
                 } else if (where.partition().isEmpty() && !selection.hasOffset()) {
@@ -214,11 +215,11 @@ abstract class AbstractReadVerb extends ClientVerb {
         }
     }
 
-    private static List<Integer> partitions(QuorateClient client, PartitionTarget where, Selection selection) {
+    private static List<Integer> numbers(Partitions all, PartitionTarget where, Selection selection) {
         if (where.partition().isPresent()) {
             return List.of(where.partition().getAsInt());
         }
-        int count = client.admin().describeTopic(where.topic()).partitions().size();
+        int count = all.count();
         if (count > 1 && selection.hasOffset()) {
             throw CliException.usage(
                     where.topic() + " has " + count + " partitions, and each has its own offsets",

@@ -37,6 +37,13 @@ final class Partitions {
         this.timeout = timeout;
     }
 
+    /** The number of partitions, as fresh as the records are to be. */
+    int count() {
+        return client.describeTopic(topic, choice.applyTo(ReaderConfig.fromStart()))
+                .partitions()
+                .size();
+    }
+
     Reader open(int partition, ReaderConfig config) {
         return client.reader(topic, partition, choice.applyTo(config));
     }

@@ -12,6 +12,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Kind;
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.fake.FakeCluster;
 import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.Compression;
 import io.quorate.wire.RecordBatchBuilder;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -262,5 +264,23 @@ class ConsumerTest extends ConsumerFixture {
                 Kind.UNKNOWN_PARTITION,
                 assertThrows(QuorateException.class, () -> client.consumerOfPartitions(third, config))
                         .kind());
+    }
+
+    @Test
+    @DisplayName("begins with an added partition although an older node, which is behind, ignores how fresh it must be")
+    void olderNodeThatIsBehind() {
+        synchronized (cluster) {
+            cluster.nodes.forEach(node -> {
+                node.knowsFreshDescriptions = false;
+                node.ownView = Optional.of(cluster.topic());
+            });
+            cluster.addPartitions(1);
+        }
+        cluster.node(1).refusals.add(ScriptedCoordinator.refusal("NO_LEADER", Map.of()));
+
+        Consumer consumer = client.consumer(FakeCluster.TOPIC, config);
+        consumer.poll(Duration.ZERO);
+
+        assertEquals(List.of("assigned [orders/0, orders/1, orders/2]"), heard);
     }
 }

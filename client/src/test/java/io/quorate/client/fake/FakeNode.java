@@ -99,6 +99,8 @@ public final class FakeNode {
     public long laggingTail = -1;
     /** False: like older releases, it refuses the consistencies that come with a session token. */
     public boolean knowsSessions = true;
+    /** False: it ignores how fresh a description is to be, as an older release does. */
+    public boolean knowsFreshDescriptions = true;
     /** The first offset of this node's replica, if it differs from the log's. */
     public long ownLowWatermark = -1;
     /** The refusal of all reads, if there is one. */
@@ -282,6 +284,9 @@ public final class FakeNode {
                 if (cluster.topicExists && request.getTopic().equals(FakeCluster.TOPIC)) {
                     Topic topic = ownView.orElseGet(cluster::topic);
                     DescribeTopicResponse.Builder response = DescribeTopicResponse.newBuilder();
+                    if (knowsFreshDescriptions && (request.hasMaxStalenessMs() || request.hasSeenGroupId())) {
+                        response.setFresh(true);
+                    }
                     if (request.hasKnownDigest()) {
                         response.setDigest(Integer.toHexString(topic.hashCode()));
                     }
@@ -363,6 +368,13 @@ public final class FakeNode {
                 return;
             }
             synchronized (cluster) {
+                if (request.getPartition() >= cluster.partitions.size()) {
+                    // A node catches up before it calls a partition unknown.
+                    ownView = Optional.empty();
+                    responses.onError(
+                            FakeCluster.refusal(Status.Code.NOT_FOUND, "UNKNOWN_PARTITION", "unknown", Map.of()));
+                    return;
+                }
                 Log log = cluster.partitions.get(request.getPartition());
                 Optional<StatusRuntimeException> refusal =
                         whyNotRead(log, request.getConsistency(), request.getGroupId());

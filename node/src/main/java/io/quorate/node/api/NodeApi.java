@@ -135,6 +135,17 @@ public interface NodeApi {
         then.run();
     }
 
+    /**
+     * Waits until this node's list of partitions is fresh enough for a read of a whole topic.
+     *
+     * @param seenGroupId the node must have heard of this partition, unless the cluster has never had it; 0: none
+     * @param maxStalenessMillis the node must know every change that was acknowledged longer ago; empty: no bound
+     * @param then receives empty if the request can proceed, or a refusal
+     */
+    default void whenFresh(long seenGroupId, OptionalLong maxStalenessMillis, Consumer<Optional<Refusal>> then) {
+        then.accept(Optional.empty());
+    }
+
     /** Returns the operations on consumer groups. Ask for each request: the node may stop serving them. */
     default Result<GroupApi> groups() {
         return new Result.Refused<>(

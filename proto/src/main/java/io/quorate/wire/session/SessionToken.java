@@ -126,6 +126,11 @@ public final class SessionToken {
         return newestGroupId;
     }
 
+    /** No partition that the session has used has a higher group id, not even one that the token leaves out. */
+    public long highestGroupId() {
+        return Math.max(newestGroupId, listedFrom() - 1);
+    }
+
     /**
      * Returns the token that covers both.
      *

@@ -13,6 +13,12 @@ import io.quorate.client.internal.route.Outage;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.DescribeTopicRequest;
+import io.quorate.v1.DescribeTopicResponse;
+import io.quorate.v1.GetTailRequest;
+import io.quorate.v1.GetTailResponse;
+import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.TopicServiceGrpc;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +40,15 @@ final class MetadataRoute implements Call.Route {
     private int descriptionsUnderWay;
     private int unsureAnswers;
 
+    /** If present, each node is asked this first. */
+    private final Optional<GetTailRequest> probe;
+
     private MetadataRoute(Cluster cluster) {
+        this(cluster, Optional.empty());
+    }
+
+    private MetadataRoute(Cluster cluster, Optional<GetTailRequest> probe) {
+        this.probe = probe;
         this.cluster = cluster;
         this.backoff = cluster.newBackoff();
     }
@@ -53,6 +67,21 @@ final class MetadataRoute implements Call.Route {
         return new Call<>(cluster, new MetadataRoute(cluster), what, method, () -> request, true).start();
     }
 
+    /**
+     * Gets a current description from a node that ignores the fields for freshness. Such a node catches up with the
+     * metadata leader before it calls a partition unknown. So it is first asked for one that no topic has. Any thread.
+     */
+    static CompletableFuture<DescribeTopicResponse> describeAtOlderNode(
+            Cluster cluster, String what, DescribeTopicRequest request) {
+        GetTailRequest probe = GetTailRequest.newBuilder()
+                .setTopic(request.getTopic())
+                .setPartition(Integer.MAX_VALUE)
+                .build();
+        MetadataRoute route = new MetadataRoute(cluster, Optional.of(probe));
+        return new Call<>(cluster, route, what, TopicServiceGrpc.getDescribeTopicMethod(), () -> request, false)
+                .start();
+    }
+
     @Override
     public void seek(Call<?, ?> call) {
         long attemptNanos = Math.min(ATTEMPT_NANOS, call.nanosLeft());
@@ -67,7 +96,34 @@ final class MetadataRoute implements Call.Route {
         cluster.metadataLeader()
                 .map(Cluster.Target::node)
                 .or(() -> available().stream().findFirst())
-                .ifPresentOrElse(node -> call.send(node, attemptNanos), () -> call.retryIn(backoff.nextNanos()));
+                .ifPresentOrElse(node -> send(call, node, attemptNanos), () -> call.retryIn(backoff.nextNanos()));
+    }
+
+    private void send(Call<?, ?> call, NodeConnection node, long attemptNanos) {
+        if (probe.isEmpty()) {
+            call.send(node, attemptNanos);
+            return;
+        }
+        node.unary(
+                call.tasks(),
+                LogServiceGrpc.getGetTailMethod(),
+                probe.get(),
+                attemptNanos,
+                new NodeConnection.Answer<GetTailResponse>() {
+                    @Override
+                    public void onAnswer(GetTailResponse response) {
+                        call.send(node, attemptNanos);
+                    }
+
+                    @Override
+                    public void onFailure(Failure failure) {
+                        if (failure.isGone()) {
+                            call.send(node, attemptNanos);
+                        } else {
+                            MetadataRoute.this.onFailure(call, node, failure);
+                        }
+                    }
+                });
     }
 
     private List<NodeConnection> available() {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.group;
 
-import io.quorate.client.Admin;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.Producer;
 import io.quorate.client.QuorateException.Outcome;
@@ -16,9 +15,14 @@ import io.quorate.client.internal.consumer.TopicAssigner;
 import io.quorate.client.internal.net.ClientLoop;
 import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.reader.ReaderScope;
+import io.quorate.client.internal.route.ReadSource;
+import io.quorate.client.internal.route.TopicDescriptions;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -31,28 +35,32 @@ public final class OpenConsumers {
     private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final ReaderScope scope;
-    private final Admin admin;
+    private final TopicDescriptions descriptions;
     private final Function<String, Producer> producers;
     private final Coordinators coordinators;
     private final Set<PollingConsumer> open = ConcurrentHashMap.newKeySet();
 
     /** @param producers opens a producer for a dead-letter topic */
-    public OpenConsumers(ReaderScope scope, Admin admin, Function<String, Producer> producers) {
+    public OpenConsumers(ReaderScope scope, TopicDescriptions descriptions, Function<String, Producer> producers) {
         this.producers = producers;
         this.scope = scope;
-        this.admin = admin;
+        this.descriptions = descriptions;
         this.coordinators = new Coordinators(scope.cluster());
     }
 
     public Consumer ofTopics(List<String> names, ConsumerConfig config) {
-        return alone(describe(names, config), partition -> true, config);
+        ConsumerParts parts = partsFor(names, config);
+        return alone(parts, describe(names, parts), partition -> true);
     }
 
     public Consumer ofPartitions(Set<TopicPartition> partitions, ConsumerConfig config) {
-        List<TopicInfo> topics =
-                describe(partitions.stream().map(TopicPartition::topic).toList(), config);
+        Map<String, Integer> highest = new TreeMap<>();
+        partitions.forEach(partition -> highest.merge(partition.topic(), partition.partition(), Math::max));
+        ConsumerParts parts = partsFor(highest.keySet(), config);
+        List<TopicInfo> topics = new ArrayList<>();
+        highest.forEach((topic, partition) -> topics.add(descriptions.describeWith(topic, partition)));
         topics.forEach(topic -> partitions.forEach(partition -> checkExists(topic, partition)));
-        return alone(topics, Set.copyOf(partitions)::contains, config);
+        return alone(parts, topics, Set.copyOf(partitions)::contains);
     }
 
     private static void checkExists(TopicInfo topic, TopicPartition partition) {
@@ -63,19 +71,18 @@ public final class OpenConsumers {
         }
     }
 
-    private Consumer alone(List<TopicInfo> topics, Predicate<TopicPartition> wanted, ConsumerConfig config) {
-        ConsumerParts parts = ConsumerParts.of(scope, config);
+    private Consumer alone(ConsumerParts parts, List<TopicInfo> topics, Predicate<TopicPartition> wanted) {
         return started(new PollingConsumer(parts, new TopicAssigner(parts, topics, wanted), topics, producers));
     }
 
     public GroupConsumer inGroup(String group, List<String> names, ConsumerConfig config) {
-        List<TopicInfo> topics = describe(names, config);
-        ConsumerParts parts = ConsumerParts.of(scope, config);
+        ConsumerParts parts = partsFor(names, config);
+        List<TopicInfo> topics = describe(names, parts);
         GroupAssigner assigner = new GroupAssigner(parts, coordinators, group, topics);
         return started(new MemberConsumer(parts, assigner, topics, producers));
     }
 
-    private List<TopicInfo> describe(List<String> names, ConsumerConfig config) {
+    private ConsumerParts partsFor(Collection<String> names, ConsumerConfig config) {
         if (names.isEmpty()) {
             throw new IllegalArgumentException("a consumer needs at least one topic or partition");
         }
@@ -87,7 +94,15 @@ public final class OpenConsumers {
                             + "', so a failing record would come back for ever; name another topic");
                 });
         Failure.prepare();
-        return names.stream().distinct().map(admin::describeTopic).toList();
+        return ConsumerParts.of(scope, config);
+    }
+
+    private List<TopicInfo> describe(List<String> names, ConsumerParts parts) {
+        ReadSource source = ReadSource.of(parts.following());
+        return names.stream()
+                .distinct()
+                .map(name -> descriptions.describe(name, source))
+                .toList();
     }
 
     private <C extends PollingConsumer> C started(C consumer) {

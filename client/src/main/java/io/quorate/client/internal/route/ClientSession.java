@@ -83,6 +83,11 @@ public final class ClientSession implements Session {
         return new SessionToken(cluster, groupId == 0 ? Long.MAX_VALUE : listedFrom, needed).text();
     }
 
+    /** See {@link SessionToken#highestGroupId}. */
+    synchronized long highestGroupId() {
+        return Math.max(partitions.isEmpty() ? 0 : partitions.lastKey(), listedFrom - 1);
+    }
+
     @Override
     public synchronized String token() {
         return new SessionToken(cluster, listedFrom, partitions).text();

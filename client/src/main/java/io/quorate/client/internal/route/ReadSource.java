@@ -7,6 +7,7 @@ import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.v1.Consistency;
+import io.quorate.wire.session.SessionToken;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -47,7 +48,14 @@ public record ReadSource(
         }
     }
 
-    private boolean keepsSession() {
+    /** No partition in the client's session or in the read's own token has a higher group id. */
+    public long highestGroupId(Cluster cluster) {
+        return Math.max(
+                cluster.session().highestGroupId(),
+                SessionToken.parse(sessionToken).highestGroupId());
+    }
+
+    public boolean keepsSession() {
         return consistency == ReadConsistency.SESSION || consistency == ReadConsistency.BOUNDED;
     }
 

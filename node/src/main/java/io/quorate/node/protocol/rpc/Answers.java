@@ -8,6 +8,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.door.stream.Streams;
 import io.quorate.wire.session.SessionToken;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -25,6 +26,17 @@ public final class Answers {
             NodeApi node, TopicPartition partition, SessionToken session, StreamObserver<?> client, Runnable answer) {
         Consumer<Refusal> refuse = refusal -> client.onError(ErrorMapping.toStatus(refusal));
         node.whenKnown(partition, session, Streams.unlessRefused(refuse, answer));
+    }
+
+    /** Runs {@code answer} once the node's list of partitions is fresh enough; see {@link NodeApi#whenFresh}. */
+    public static void whenFresh(
+            NodeApi node,
+            long seenGroupId,
+            OptionalLong maxStalenessMillis,
+            StreamObserver<?> client,
+            Runnable answer) {
+        Consumer<Refusal> refuse = refusal -> client.onError(ErrorMapping.toStatus(refusal));
+        node.whenFresh(seenGroupId, maxStalenessMillis, Streams.unlessRefused(refuse, answer));
     }
 
     /** Answers a request that is safe to send again after an unknown outcome. */

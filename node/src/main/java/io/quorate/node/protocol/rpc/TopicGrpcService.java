@@ -4,6 +4,7 @@ package io.quorate.node.protocol.rpc;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
+import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
@@ -25,6 +26,7 @@ import io.quorate.v1.ListTopicsResponse;
 import io.quorate.v1.TopicConfig;
 import io.quorate.v1.TopicServiceGrpc;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 
 /** Implements {@code quorate.v1.TopicService} behind the door. Event loop only. */
 public final class TopicGrpcService implements BindableService {
@@ -97,12 +99,35 @@ public final class TopicGrpcService implements BindableService {
 
         @Override
         public void describeTopic(DescribeTopicRequest request, StreamObserver<DescribeTopicResponse> client) {
-            Grant grant = CurrentCall.grant();
+            NodeApi node = CurrentCall.grant().node();
+            if (!request.hasSeenGroupId() && !request.hasMaxStalenessMs()) {
+                describe(node, request, client, response -> response);
+                return;
+            }
+            try {
+                Answers.whenFresh(
+                        node,
+                        Requests.number("seen_group_id", request.getSeenGroupId()),
+                        Requests.optional(request.hasMaxStalenessMs(), "max_staleness_ms", request.getMaxStalenessMs()),
+                        client,
+                        () -> describe(node, request, client, response -> response.toBuilder()
+                                .setFresh(true)
+                                .build()));
+            } catch (InvalidRequestException invalid) {
+                client.onError(ErrorMapping.toStatus(invalid.refusal()));
+            }
+        }
+
+        private void describe(
+                NodeApi node,
+                DescribeTopicRequest request,
+                StreamObserver<DescribeTopicResponse> client,
+                UnaryOperator<DescribeTopicResponse> complete) {
             Answers.whenKnown(
-                    grant.node(),
+                    node,
                     new TopicPartition(request.getTopic(), 0),
                     client,
-                    () -> Answers.send(client, descriptions.of(request, grant.node()), response -> response));
+                    () -> Answers.send(client, descriptions.of(request, node), complete));
         }
 
         @Override

@@ -72,6 +72,15 @@ public final class PartitionRefusals {
                 .retryAfter(NO_READ_INDEX_RETRY_MILLIS);
     }
 
+    /** This node could not ask the registry's leader whether a topic has further partitions. */
+    public static Refusal mayHaveGrown() {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "this node cannot reach the metadata leader, so it may not know all partitions of the topic;"
+                                + " ask another node, or read single partitions")
+                .retryAfter(NO_READ_INDEX_RETRY_MILLIS);
+    }
+
     /** This node's copy of the registry is behind. */
     public static Refusal notHeardOfYet(TopicPartition asked) {
         return Refusal.of(

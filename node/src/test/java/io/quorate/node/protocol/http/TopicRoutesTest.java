@@ -14,6 +14,7 @@ import io.quorate.node.feature.Feature;
 import io.quorate.v1.AppendResponse;
 import io.quorate.v1.AppendResult;
 import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.DescribeTopicRequest;
 import io.quorate.v1.DescribeTopicResponse;
 import io.quorate.v1.FindOffsetRequest;
 import io.quorate.v1.FindOffsetResponse;
@@ -62,6 +63,13 @@ class TopicRoutesTest {
                         .setFeatureLevel(Feature.HIGHEST_LEVEL)
                         .addTopics(topic())
                         .build());
+    }
+
+    private void describeWithinBound() throws InterruptedException {
+        DescribeTopicRequest asked = (DescribeTopicRequest) node.nextCall()
+                .respond(DescribeTopicResponse.newBuilder().setTopic(topic()).build())
+                .request;
+        assertEquals(500, asked.getMaxStalenessMs());
     }
 
     /** Posts one record for each partition. */
@@ -130,7 +138,7 @@ class TopicRoutesTest {
     @DisplayName("passes a bound of staleness to each read, and reports the stalest partition")
     void bounded() throws Exception {
         Socket client = node.send(BOUNDED);
-        describeCluster();
+        describeWithinBound();
         ReadRecord record =
                 ReadRecord.newBuilder().setValue(ByteString.copyFromUtf8("a")).build();
 
@@ -149,7 +157,7 @@ class TopicRoutesTest {
     @DisplayName("sends no record if one partition cannot keep the bound")
     void tooStale() throws Exception {
         Socket client = node.send(BOUNDED);
-        describeCluster();
+        describeWithinBound();
 
         node.nextCall().respond(marks(1, 0));
         node.nextCall().refuse(Refusal.of(Reason.NO_QUORUM, "no majority answers"));

@@ -22,6 +22,7 @@ import io.quorate.v1.Topic;
 import io.quorate.v1.TopicServiceGrpc;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -60,12 +61,23 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
             open();
             return;
         }
-        DescribeTopicRequest describe =
-                DescribeTopicRequest.newBuilder().setTopic(request.getTopic()).build();
+        DescribeTopicRequest.Builder topic = DescribeTopicRequest.newBuilder().setTopic(request.getTopic());
+        describe(topic, known -> {
+            if (request.getPartition() < known.getPartitionsCount()
+                    || request.getConsistency() == Consistency.CONSISTENCY_LOCAL) {
+                onDescribed(known);
+            } else {
+                // The topic may have got the partition through another node.
+                describe(topic.setMaxStalenessMs(0), this::onDescribed);
+            }
+        });
+    }
+
+    private void describe(DescribeTopicRequest.Builder topic, Consumer<Topic> then) {
         calls.ask(
                 TopicServiceGrpc.getDescribeTopicMethod(),
-                describe,
-                answer -> onDescribed(answer.getTopic()),
+                topic.build(),
+                answer -> then.accept(answer.getTopic()),
                 this::onRefused);
     }
 

@@ -6,11 +6,14 @@ import io.quorate.node.protocol.http.exchange.Exchange;
 import io.quorate.node.protocol.http.exchange.NodeCalls;
 import io.quorate.node.protocol.http.exchange.Problem;
 import io.quorate.v1.ClusterServiceGrpc;
+import io.quorate.v1.Consistency;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.DescribeTopicRequest;
+import io.quorate.v1.ReadTopicRequest;
 import io.quorate.v1.Topic;
 import io.quorate.v1.TopicServiceGrpc;
+import io.quorate.wire.session.SessionToken;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
@@ -52,11 +55,31 @@ final class TopicCalls {
 
     /** Describes the topic from this node's copy of the registry, which may lack the newest partitions. */
     void describe(Consumer<Topic> then) {
-        DescribeTopicRequest request =
-                DescribeTopicRequest.newBuilder().setTopic(topic).build();
+        describe(DescribeTopicRequest.newBuilder(), then);
+    }
+
+    /** Describes the topic as freshly as the read asks for. Its first partition refuses a token or bound that is wrong. */
+    void describeFor(ReadTopicRequest read, Consumer<Topic> then) {
+        DescribeTopicRequest.Builder request =
+                DescribeTopicRequest.newBuilder().setSeenGroupId(highestGroupIdIn(read.getSessionToken()));
+        if (read.getConsistency() != Consistency.CONSISTENCY_SESSION) {
+            request.setMaxStalenessMs(read.getMaxStalenessMs());
+        }
+        describe(request, then);
+    }
+
+    private static long highestGroupIdIn(String token) {
+        try {
+            return SessionToken.parse(token).highestGroupId();
+        } catch (IllegalArgumentException damaged) {
+            return 0;
+        }
+    }
+
+    private void describe(DescribeTopicRequest.Builder request, Consumer<Topic> then) {
         lookUps.ask(
                 TopicServiceGrpc.getDescribeTopicMethod(),
-                request,
+                request.setTopic(topic).build(),
                 answer -> then.accept(answer.getTopic()),
                 onRefused);
     }

@@ -76,9 +76,20 @@ public final class TopicStream extends StreamedResponse implements TopicRead.Sin
         TopicCalls calls = new TopicCalls(backend, exchange, request.getTopic(), this::onRefused);
         if (request.getConsistency() == Consistency.CONSISTENCY_LOCAL) {
             calls.describe(topic -> locate(calls, topic));
+        } else if (request.getPartitionsCount() == 0) {
+            calls.describeFor(request, topic -> locate(calls, topic));
         } else {
-            // The topic may have got partitions through another node.
-            calls.describeCluster(false, cluster -> calls.topicIn(cluster, topic -> locate(calls, topic)));
+            // The topic may have got partitions through another node. Known ones are read without the metadata leader.
+            calls.describeCluster(
+                    false,
+                    cluster -> calls.topicIn(cluster, topic -> {
+                        if (request.getPartitionsList().stream()
+                                .allMatch(number -> number < topic.getPartitionsCount())) {
+                            locate(calls, topic);
+                        } else {
+                            calls.describeFor(request, fresh -> locate(calls, fresh));
+                        }
+                    }));
         }
     }
 

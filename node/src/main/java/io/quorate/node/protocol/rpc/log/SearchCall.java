@@ -11,6 +11,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.door.Door;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.door.stream.OpenStreams;
+import io.quorate.node.door.stream.Streams;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.Answers;
 import io.quorate.node.protocol.rpc.CallGate;
@@ -31,6 +32,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 
@@ -88,6 +90,8 @@ final class SearchCall implements OpenStreams.Call {
         door.openStreams().admit(this).ifPresentOrElse(this::refuse, () -> {
             if (query.consistency() == ReadConsistency.LOCAL) {
                 lookUp();
+            } else if (query.request().getPartitionsCount() == 0) {
+                grant.node().whenFresh(0, OptionalLong.of(0), Streams.unlessRefused(this::refuse, this::lookUp));
             } else {
                 // The topic may have got partitions through another node.
                 grant.node().whenCurrent(this::lookUp);
