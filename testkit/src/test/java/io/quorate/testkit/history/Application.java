@@ -3,22 +3,25 @@ package io.quorate.testkit.history;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.quorate.client.ClientConfig;
+import io.quorate.client.LogRecord;
+import io.quorate.client.Producer;
+import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.QuorateException.Kind;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.ConsumedRecord;
-import io.quorate.client.consumer.Consumer;
-import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.ConsumerConfig.CommitMode;
-import io.quorate.client.consumer.FailurePolicy;
 import io.quorate.client.consumer.GroupConsumer;
-import io.quorate.client.consumer.PartitionListener;
-import io.quorate.client.consumer.TopicPartition;
+import io.quorate.client.consumer.IdempotentHandler;
+import io.quorate.testkit.history.Setup.Habit;
+import io.quorate.testkit.history.Setup.Style;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -29,17 +32,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** One process of a user: a client, a member, and a thread that uses it as the documentation advises. */
 final class Application {
-    enum Style {
-        RUN,
-        RUN_BATCHES,
-        POLL,
-        /** Its work ends on another thread, as the acknowledgement of a producer does. */
-        RUN_PRODUCING;
-
-        boolean takesSingleRecords() {
-            return this == RUN || this == RUN_PRODUCING;
-        }
-    }
+    /** The topic to which handlers send their records on. It refuses the large ones. */
+    static final String OUTPUT = "output";
 
     enum Ending {
         STOP,
@@ -47,15 +41,21 @@ final class Application {
         CLOSE_CLIENT
     }
 
-    /** @param runsAgain whether a run goes on after an exception of its handler. A polling loop never does */
-    record Habits(Style style, boolean commitsWhenRevoked, boolean runsAgain) {}
+    /** A failure of the record in whose handler it is thrown. */
+    static final class Mishap extends RuntimeException {}
 
-    private static final class Mishap extends RuntimeException {}
+    /** Wraps an {@link InterruptedException}, as many handlers do. */
+    private static final class Shutdown extends RuntimeException {
+        Shutdown(InterruptedException cause) {
+            super(cause);
+        }
+    }
 
-    private final Habits habits;
+    private final Setup setup;
     private final Ledger ledger;
     private final boolean manual;
-    private final boolean givesUp;
+    private final Optional<IdempotentHandler<List<ConsumedRecord>>> once;
+    private final AtomicBoolean interrupts = new AtomicBoolean();
     private final ExecutorService acknowledgements = Executors.newFixedThreadPool(2);
     private final AtomicBoolean rewinds = new AtomicBoolean();
     private final Semaphore finished = new Semaphore(0);
@@ -67,46 +67,38 @@ final class Application {
 
     private volatile CountDownLatch obstacle = new CountDownLatch(0);
     private volatile boolean ending;
+    private volatile Thread polling = Thread.currentThread();
+    /** Whether the polling thread was interrupted, which must end the application. */
+    private volatile boolean interrupted;
 
-    Application(
-            ClientConfig cluster,
-            String group,
-            List<String> topics,
-            ConsumerConfig config,
-            Habits habits,
-            Ledger ledger) {
-        this.habits = habits;
-        this.ledger = ledger;
-        this.manual = config.commitMode() == CommitMode.MANUAL;
-        this.givesUp = config.failurePolicy()
-                .filter(policy -> policy.action() != FailurePolicy.Action.STOP)
-                .isPresent();
+    Application(ClientConfig cluster, Group group, List<String> topics, Setup setup) {
+        this.setup = setup;
+        this.ledger = group.ledger();
+        this.manual = setup.config().commitMode() == CommitMode.MANUAL;
+        this.once = group.database()
+                .map(database -> new IdempotentHandler<>(database, (transaction, record) -> {
+                    work(record);
+                    transaction.add(record);
+                }));
         this.client = QuorateClient.connect(cluster);
         try {
-            this.member = client.consumer(
-                    group, topics, config.withGapHandler(ledger::onGap).withListener(new PartitionListener() {
-                        @Override
-                        public void onRevoked(Consumer consumer, Set<TopicPartition> partitions) {
-                            if (habits.commitsWhenRevoked()) {
-                                ((GroupConsumer) consumer).commit();
-                            }
-                        }
-                    }));
+            this.member = client.consumer(group.name(), topics, setup.config());
         } catch (RuntimeException e) {
             client.close();
             throw e;
         }
-        spawn(this::work);
+        spawn(this::live);
     }
 
-    private void work() {
+    private void live() {
+        polling = Thread.currentThread();
         try (client;
                 member) {
             while (!ending) {
                 try {
                     consume();
                 } catch (Mishap mishap) {
-                    if (habits.style() == Style.POLL || !habits.runsAgain()) {
+                    if (setup.style() == Style.POLL || !setup.has(Habit.RUNS_AGAIN) || interrupted) {
                         return;
                     }
                 }
@@ -115,29 +107,70 @@ final class Application {
     }
 
     private void consume() {
-        switch (habits.style()) {
-            case RUN ->
-                member.run(record -> {
-                    checkForPoison(record);
-                    process(record);
-                    if (manual) {
-                        member.commitAsync(List.of(record.checkpoint()));
-                    }
-                });
-            case RUN_PRODUCING ->
-                member.runProducing(record -> {
-                    checkForPoison(record);
-                    return CompletableFuture.runAsync(() -> process(record), acknowledgements);
-                });
-            case RUN_BATCHES -> member.runBatches(this::processAll);
-            case POLL -> processAll(member.poll(Duration.ofMillis(20)));
+        switch (setup.style()) {
+            case RUN -> {
+                try (Producer output = openOutput()) {
+                    member.run(record -> handle(record, output));
+                }
+            }
+            case RUN_PRODUCING -> {
+                try (Producer output = openOutput()) {
+                    member.runProducing(record -> {
+                        begin(record);
+                        return send(record, output).thenRunAsync(() -> apply(List.of(record)), acknowledgements);
+                    });
+                }
+            }
+            case RUN_BATCHES -> member.runBatches(this::handleAll);
+            case POLL -> handleAll(member.poll(Duration.ofMillis(20)));
+        }
+    }
+
+    private Producer openOutput() {
+        return client.producer(OUTPUT, ProducerConfig.DEFAULT.withStopAtFailure(setup.has(Habit.STOPS_AT_FAILURE)));
+    }
+
+    private void handle(ConsumedRecord record, Producer output) {
+        begin(record);
+        if (setup.has(Habit.AWAITS_OUTPUT)) {
+            send(record, output).join();
+        }
+        apply(List.of(record));
+        if (manual) {
+            member.commitAsync(List.of(record.checkpoint()));
+        }
+    }
+
+    private void handleAll(List<ConsumedRecord> records) {
+        records.forEach(this::receive);
+        apply(records);
+        if (manual && !records.isEmpty()) {
+            member.commit();
+        }
+    }
+
+    private void receive(ConsumedRecord record) {
+        ledger.require(Contents.areIntact(record), record, "came to the handler with other bytes than the log has");
+        ledger.require(!interrupted || !polling.equals(Thread.currentThread()), record, "came after an interrupt");
+        if (setup.has(Habit.CHANGES_ARRAYS)) {
+            Contents.scramble(record);
+        }
+        if (interrupts.getAndSet(false)) {
+            interrupted = true;
+            polling.interrupt();
+            try {
+                new CountDownLatch(1).await();
+            } catch (InterruptedException e) {
+                throw new Shutdown(e);
+            }
         }
     }
 
     /** Some records always fail if a policy gives them up. Others give a later one the time to overtake them. */
-    private void checkForPoison(ConsumedRecord record) {
-        if (givesUp && record.offset() % 7 == 3) {
-            throw new Mishap();
+    private void begin(ConsumedRecord record) {
+        receive(record);
+        if (setup.givesUp() && Contents.isPoison(record.offset())) {
+            throw mishapAt(record);
         }
         if (record.offset() % 5 == 1) {
             finished.drainPermits();
@@ -148,20 +181,48 @@ final class Application {
         }
     }
 
-    private void processAll(List<ConsumedRecord> records) {
-        records.forEach(this::process);
-        if (manual && !records.isEmpty()) {
-            member.commit();
+    /** The output of a large record is refused if a policy gives the record up. */
+    private CompletableFuture<?> send(ConsumedRecord record, Producer output) {
+        boolean refused = setup.givesUp() && Contents.isLarge(record.offset());
+        if (refused) {
+            ledger.onOwnFailure(record);
+        }
+        return output.send(LogRecord.of(refused ? record.value() : new byte[1]));
+    }
+
+    private void apply(List<ConsumedRecord> records) {
+        if (once.isEmpty()) {
+            for (ConsumedRecord record : records) {
+                work(record);
+                ledger.onProcessed(record);
+            }
+            return;
+        }
+        try {
+            once.get().handle(records);
+        } catch (RuntimeException e) {
+            throw e;
+        } catch (Exception checked) {
+            throw new AssertionError(checked);
         }
     }
 
-    private void process(ConsumedRecord record) {
+    private void work(ConsumedRecord record) {
         Uninterruptibles.awaitUninterruptibly(obstacle);
         if (untilMishap.decrementAndGet() == 0) {
-            throw new Mishap();
+            throw mishapAt(record);
         }
-        ledger.onProcessed(record);
         finished.release();
+    }
+
+    private Mishap mishapAt(ConsumedRecord record) {
+        ledger.onOwnFailure(record);
+        return new Mishap();
+    }
+
+    /** The polling thread is interrupted while the handler has its next record, as by {@code shutdownNow}. */
+    void interrupt() {
+        interrupts.set(true);
     }
 
     void failAtRecord(int number) {
@@ -215,6 +276,13 @@ final class Application {
                 || !ending && member.isCaughtUp();
     }
 
+    /** Whether a blocked handler has cost the member its partitions, if it ever does. */
+    boolean hasLeftIfImpatient() {
+        return !setup.config().processingTimeout().equals(Setup.SHORT_PROCESSING)
+                || member.assignment().stream()
+                        .allMatch(partition -> member.fencingToken(partition).isEmpty());
+    }
+
     /** Fails if the consumer hangs, or has thrown anything that its documentation does not name. */
     void awaitEnd() {
         threads.forEach(thread -> thread.orTimeout(1, TimeUnit.MINUTES).join());
@@ -226,16 +294,29 @@ final class Application {
                 () -> {
                     try {
                         task.run();
-                    } catch (QuorateException e) {
-                        if (e.kind() == QuorateException.Kind.INTERNAL) {
-                            throw e;
-                        }
-                    } catch (IllegalStateException e) {
-                        if (!ending || !String.valueOf(e.getMessage()).endsWith("has been closed")) {
+                    } catch (RuntimeException e) {
+                        if (!isDocumented(e)) {
                             throw e;
                         }
                     }
                 },
                 work -> new Thread(work, "application").start()));
+    }
+
+    private boolean isDocumented(Throwable thrown) {
+        if (thrown instanceof CompletionException && thrown.getCause() != null) {
+            return isDocumented(thrown.getCause());
+        }
+        if (thrown instanceof QuorateException refusal) {
+            // A member outlives the deletion of its topics.
+            return refusal.kind() != Kind.INTERNAL && refusal.kind() != Kind.UNKNOWN_TOPIC;
+        }
+        String message = String.valueOf(thrown.getMessage());
+        boolean storesOutOfOrder = once.isPresent()
+                && setup.config().parallelism() > 1
+                && setup.config().checkpoints().isEmpty();
+        return thrown instanceof Shutdown
+                || (thrown instanceof IllegalStateException && ending && message.endsWith("has been closed"))
+                || (thrown instanceof IllegalStateException && storesOutOfOrder && message.contains("withCheckpoints"));
     }
 }

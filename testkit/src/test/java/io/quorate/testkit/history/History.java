@@ -2,8 +2,11 @@
 package io.quorate.testkit.history;
 
 import static io.quorate.testkit.history.Await.holdsWithin;
+import static io.quorate.testkit.history.Setup.DEAD;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.LogRecord;
 import io.quorate.client.PartitionWriter;
 import io.quorate.client.ProducerConfig;
@@ -14,20 +17,14 @@ import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.ReceivedRecord;
 import io.quorate.client.TopicOptions;
-import io.quorate.client.consumer.ConsumerConfig;
-import io.quorate.client.consumer.ConsumerConfig.CommitMode;
+import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.DeadLetter;
-import io.quorate.client.consumer.FailurePolicy;
 import io.quorate.client.consumer.GroupPosition;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestNode;
 import io.quorate.testkit.history.Application.Ending;
-import io.quorate.testkit.history.Application.Habits;
-import io.quorate.testkit.history.Application.Style;
-import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,10 +32,10 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import java.util.stream.LongStream;
 
 /**
- * Random events in the life of three groups that read the same two topics. The seed decides the events; the threads of
+ * Random events in the life of four groups that read the same two topics. The seed decides the events; the threads of
  * the machine decide how they interleave.
  */
 final class History implements AutoCloseable {
@@ -46,29 +43,21 @@ final class History implements AutoCloseable {
     private static final int MAX_PARTITIONS = 5;
     private static final String LASTING = "lasting";
     private static final String PASSING = "passing";
-    private static final String DEAD = "dead";
     /** Longer than the wait for a first assignment, and than a short processing timeout. */
     private static final Duration LONGEST_LULL = Duration.ofMillis(700);
 
-    private record Group(String name, Supplier<Position> start, Ledger ledger, List<Application> applications) {
-        Group(String name, Supplier<Position> start, boolean skipsThePast) {
-            this(name, start, new Ledger(name, skipsThePast), new ArrayList<>());
-        }
-    }
-
     private final SplittableRandom random;
     private final TestCluster cluster = TestCluster.start(3);
-    private final List<Group> groups = List.of(
-            new Group("from-zero", () -> Position.offset(0), false),
-            new Group("from-latest", Position::latest, true),
-            new Group("from-now", () -> Position.since(Instant.now()), true));
+    private final List<Group> groups = Group.ofEachKind();
     /** Of all partitions that exist. */
     private final Map<TopicPartition, Long> ends = new TreeMap<>();
 
+    private final Map<TopicPartition, Long> groupIds = new TreeMap<>();
     private final List<String> story = new ArrayList<>();
     private QuorateClient operator = QuorateClient.connect(cluster.uri());
 
     private long deadLettersRead;
+    private boolean refusesLetters;
 
     History(long seed) {
         random = new SplittableRandom(seed);
@@ -81,6 +70,10 @@ final class History implements AutoCloseable {
 
     void play() {
         operator.admin().createTopic(DEAD, 1, 0);
+        operator.admin().createTopic(Application.OUTPUT, 1, 0, limit(Contents.SMALL_LIMIT));
+        if (random.nextBoolean()) {
+            changeLimitOfLetters();
+        }
         create(LASTING);
         create(PASSING);
         append();
@@ -88,13 +81,13 @@ final class History implements AutoCloseable {
         for (int event = 0; event < EVENTS; event++) {
             happen();
             if (random.nextInt(4) == 0) {
-                holdsWithin(LONGEST_LULL, () -> applications().stream().allMatch(Application::isAtRest));
+                lull();
             }
             groups.forEach(this::check);
         }
         endAll();
         story.add("a healthy member of each group reads the rest");
-        groups.forEach(group -> open(group, ConsumerConfig.DEFAULT, new Habits(Style.RUN, false, false)));
+        groups.forEach(group -> open(group, Setup.healthy(group)));
         for (Group group : groups) {
             assertTrue(
                     holdsWithin(
@@ -103,11 +96,15 @@ final class History implements AutoCloseable {
         }
     }
 
+    private void lull() {
+        holdsWithin(LONGEST_LULL, () -> applications().stream().allMatch(Application::isAtRest));
+    }
+
     private void happen() {
         Group group = oneOf(groups);
-        switch (random.nextInt(22)) {
+        switch (random.nextInt(32)) {
             case 0, 1, 2, 3 -> append();
-            case 4, 5, 6, 7 -> start(group);
+            case 4, 5, 6, 7, 27, 28, 29, 30 -> start(group);
             case 8, 9 -> {
                 int number = 1 + random.nextInt(6);
                 toOneOf(group, "fails at its record " + number, application -> application.failAtRecord(number));
@@ -134,27 +131,23 @@ final class History implements AutoCloseable {
                 toOneOf(group, "seeks back", Application::rewind);
                 append();
             }
+            case 21, 22 -> {
+                toOneOf(group, "is interrupted", Application::interrupt);
+                append();
+            }
+            case 23 -> changeLimitOfLetters();
+            case 24 -> delayLetters();
+            case 25 -> cutOff(oneOf(List.of(cluster.registryLeader(), oneOf(cluster.nodes()))));
+            case 26 -> hangWhileTopicChanges();
             default -> breakConnections(oneOf(cluster.nodes()));
         }
     }
 
     private void start(Group group) {
-        ConsumerConfig config = ConsumerConfig.DEFAULT
-                .withCommitMode(oneOf(List.of(CommitMode.values())))
-                .withMaxPollRecords(oneOf(List.of(1, 4, 500)))
-                .withProcessingTimeout(oneOf(List.of(Duration.ofMillis(300), Duration.ofMinutes(5))));
-        Habits habits = new Habits(oneOf(List.of(Style.values())), random.nextBoolean(), random.nextBoolean());
-        config = random.nextInt(4) == 0 ? config.withInstanceId("static") : config;
-        if (habits.style().takesSingleRecords()) {
-            config = config.withParallelism(oneOf(List.of(1, 4, 4)));
-            config = oneOf(policies(group)).map(config::withFailurePolicy).orElse(config);
-        }
-        story.add("member " + group.applications().size() + " of " + group.name() + " starts: " + habits + ", "
-                + config.commitMode() + ", " + config.instanceId().orElse("dynamic") + ", " + config.parallelism()
-                + " handlers, "
-                + config.failurePolicy().map(FailurePolicy::action));
+        Setup setup = Setup.draw(random, group);
+        story.add("member " + group.applications().size() + " of " + group.name() + " starts: " + setup);
         try {
-            open(group, config, habits);
+            open(group, setup);
         } catch (QuorateException e) {
             if (!e.isTransient()) {
                 throw e;
@@ -163,24 +156,59 @@ final class History implements AutoCloseable {
         }
     }
 
-    private static List<Optional<FailurePolicy>> policies(Group group) {
-        Duration backoff = Duration.ofMillis(15);
-        FailurePolicy skip = FailurePolicy.skip()
-                .withListener((record, cause, attempts) -> group.ledger().onProcessed(record));
-        return List.of(
-                Optional.empty(),
-                Optional.of(FailurePolicy.stop().withBackoff(backoff, backoff)),
-                Optional.of(skip.withBackoff(backoff, backoff)),
-                Optional.of(FailurePolicy.deadLetter(DEAD).withBackoff(backoff, backoff)),
-                Optional.of(FailurePolicy.deadLetter(DEAD).withAttempts(1).withTimeToLive(Duration.ofSeconds(1))));
+    private void open(Group group, Setup setup) {
+        group.applications().add(new Application(cluster.clientConfig(), group, topics(), setup));
     }
 
-    private void open(Group group, ConsumerConfig config, Habits habits) {
-        ConsumerConfig quick = config.withStart(group.start().get())
-                .withCommitInterval(Duration.ofMillis(20))
-                .withSessionTimeout(Duration.ofSeconds(1));
-        group.applications()
-                .add(new Application(cluster.clientConfig(), group.name(), topics(), quick, habits, group.ledger()));
+    private static TopicOptions limit(String bytes) {
+        return TopicOptions.NONE.withSetting("max.batch.bytes", bytes);
+    }
+
+    private void changeLimitOfLetters() {
+        refusesLetters = !refusesLetters;
+        story.add("large dead letters are " + (refusesLetters ? "refused" : "taken"));
+        operator.admin().alterTopic(DEAD, 0, limit(refusesLetters ? Contents.SMALL_LIMIT : "1000000"));
+    }
+
+    private void delayLetters() {
+        TestNode leader = cluster.leader(DEAD, 0);
+        append();
+        story.add("node " + leader.id() + ", which takes the dead letters, answers late");
+        leader.mute();
+        lull();
+        leader.unmute();
+    }
+
+    /** The node misses the changes of a topic, and clients still reach it. */
+    private void cutOff(TestNode node) {
+        story.add("node " + node.id() + " is cut off from the others");
+        node.isolate();
+        operator.close();
+        operator = QuorateClient.connect(cluster.registryLeader().address());
+        if (random.nextInt(3) == 0) {
+            deleteOrCreate();
+        }
+        String topic = oneOf(topics());
+        grow(topic);
+        start(oneOf(groups));
+        story.add("new clients of node " + node.id() + " read " + topic);
+        // This client is new, so its session lacks the earlier appends.
+        ends.keySet().forEach(partition -> operator.admin().tail(partition.topic(), partition.partition()));
+        WholeReads.check(node, operator.session().token(), topic, ends);
+        story.add("node " + node.id() + " reaches the others again");
+        cluster.heal();
+    }
+
+    /** The members with a short processing timeout have to join anew, perhaps without one of their topics. */
+    private void hangWhileTopicChanges() {
+        story.add("all handlers block");
+        applications().forEach(Application::block);
+        append();
+        holdsWithin(LONGEST_LULL, () -> applications().stream().allMatch(Application::hasLeftIfImpatient));
+        deleteOrCreate();
+        story.add("all handlers go on");
+        applications().forEach(Application::unblock);
+        lull();
     }
 
     private void toOneOf(Group group, String event, Consumer<Application> action) {
@@ -198,15 +226,10 @@ final class History implements AutoCloseable {
     private void append() {
         for (TopicPartition partition : List.copyOf(ends.keySet())) {
             if (random.nextInt(3) > 0) {
-                // The value tells the dead letters of a deleted topic from those of its successor.
-                long groupId = operator.admin()
-                        .describeTopic(partition.topic())
-                        .partitions()
-                        .get(partition.partition())
-                        .groupId();
-                byte[] value = ByteBuffer.allocate(Long.BYTES).putLong(groupId).array();
-                List<LogRecord> records = random.ints(1 + random.nextInt(12), 0, 4)
-                        .mapToObj(key -> LogRecord.of(new byte[] {(byte) key}, value))
+                long groupId = requireNonNull(groupIds.get(partition));
+                long end = ends.get(partition);
+                List<LogRecord> records = LongStream.range(end, end + 1 + random.nextInt(12))
+                        .mapToObj(offset -> Contents.at(groupId, offset))
                         .toList();
                 try (PartitionWriter writer =
                         operator.writer(partition.topic(), partition.partition(), ProducerConfig.DEFAULT)) {
@@ -220,28 +243,27 @@ final class History implements AutoCloseable {
 
     private void create(String topic) {
         story.add(topic + " is created");
-        note(
-                topic,
-                operator.admin()
-                        .createTopic(topic, 1 + random.nextInt(2), 0)
-                        .partitions()
-                        .size());
+        note(operator.admin().createTopic(topic, 1 + random.nextInt(2), 0));
     }
 
     private void grow(String topic) {
-        int partitions = operator.admin().describeTopic(topic).partitions().size() + 1;
+        int partitions = 1
+                + (int) ends.keySet().stream()
+                        .filter(partition -> partition.topic().equals(topic))
+                        .count();
         if (partitions <= MAX_PARTITIONS) {
             story.add(topic + " grows to " + partitions + " partitions");
-            operator.admin().alterTopic(topic, partitions, TopicOptions.NONE);
-            note(topic, partitions);
+            note(operator.admin().alterTopic(topic, partitions, TopicOptions.NONE));
             append();
         }
     }
 
-    private void note(String topic, int partitions) {
-        for (int number = 0; number < partitions; number++) {
-            ends.putIfAbsent(new TopicPartition(topic, number), 0L);
-        }
+    private void note(TopicInfo topic) {
+        topic.partitions().forEach(info -> {
+            TopicPartition partition = new TopicPartition(topic.name(), info.partition());
+            ends.putIfAbsent(partition, 0L);
+            groupIds.put(partition, info.groupId());
+        });
     }
 
     private void deleteOrCreate() {
@@ -249,6 +271,7 @@ final class History implements AutoCloseable {
             story.add(PASSING + " is deleted");
             operator.admin().deleteTopic(PASSING);
             ends.keySet().removeIf(partition -> partition.topic().equals(PASSING));
+            groupIds.keySet().retainAll(ends.keySet());
             groups.forEach(group -> group.ledger().onDeleted(PASSING));
             if (random.nextBoolean()) {
                 return;
@@ -279,8 +302,12 @@ final class History implements AutoCloseable {
 
     private List<GroupPosition> check(Group group) {
         List<GroupPosition> positions = operator.groups().offsets(group.name(), topics().toArray(String[]::new));
+        List<Checkpoint> stored = group.database().map(Database::all).orElse(List.of());
         readDeadLetters();
         group.ledger().check(positions, ends::get);
+        stored.stream()
+                .filter(checkpoint -> groupIds.containsValue(checkpoint.groupId()))
+                .forEach(group.ledger()::check);
         return positions;
     }
 
@@ -290,8 +317,7 @@ final class History implements AutoCloseable {
             while (!reader.isFinished()) {
                 for (ReceivedRecord record : reader.poll(Duration.ofSeconds(1))) {
                     DeadLetter letter = DeadLetter.from(record).orElseThrow();
-                    long groupId = ByteBuffer.wrap(record.value()).getLong();
-                    groups.forEach(group -> group.ledger().onDeadLetter(letter, groupId));
+                    groups.forEach(group -> group.ledger().onDeadLetter(letter));
                     deadLettersRead++;
                 }
             }
