@@ -154,6 +154,14 @@ public final class ClusterDiagnosis {
                     name + " does not answer here, though its peers hear it",
                     "look at the process of " + name + ", which may be paused or overloaded, and at the network to it");
         }
+        List<Integer> unheard = cluster.brokenLinksOf(node);
+        if (!unheard.isEmpty()) {
+            warn(
+                    id,
+                    Cause.NODE_CUT_OFF,
+                    name + " does not hear " + PartitionEvidence.names(unheard),
+                    "mend the network between these nodes");
+        }
         node.disk().ifPresent(disk -> addDisk(id, disk));
         ClockText.fault(node).ifPresent(fault -> warn(id, Cause.CLOCK_DIFFERS, fault, ""));
     }

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -73,6 +74,7 @@ public record ClusterSnapshot(
      *                          {@code standing} says why not
      * @param version           of its release; empty if it did not answer
      * @param commit            of its build; empty if it did not answer, or named none
+     * @param unheard           the members that it does not hear, by its own answer
      */
     public record NodeView(
             int id,
@@ -89,7 +91,8 @@ public record ClusterSnapshot(
             String standing,
             String trouble,
             String version,
-            String commit) {}
+            String commit,
+            List<Integer> unheard) {}
 
     /**
      * @param pendingMillis duration of the write or flush under way; 0 if there is none
@@ -110,7 +113,7 @@ public record ClusterSnapshot(
      * @param leaderId          0 if there is no leader, or it cannot be reached
      * @param replicas          ids of the nodes with a replica; the registry's learners are left out
      * @param live              those of them that can take part in a quorum
-     * @param votersAreLive     whether most of the present voters can; a replica that still joins has no vote
+     * @param voters            a replica that still joins has no vote, and one that leaves may still have it
      * @param failures          by node: why its replica has failed
      * @param quarantined       by node: the damage of its log, and the progress of the repair
      * @param highWatermark     first offset that is not yet committed; empty if no replica answered
@@ -125,7 +128,7 @@ public record ClusterSnapshot(
             long generation,
             List<Integer> replicas,
             List<Integer> live,
-            boolean votersAreLive,
+            Voters voters,
             Map<Integer, String> failures,
             Map<Integer, String> quarantined,
             OptionalLong highWatermark,
@@ -151,11 +154,11 @@ public record ClusterSnapshot(
 
         /** After a recovery, a leader serves with fewer voters than the group has replicas. */
         public boolean hasQuorum() {
-            return live.size() > replicas.size() / 2 || hasLeader() && votersAreLive;
+            return live.size() > replicas.size() / 2 || hasLeader() && voters.haveMajorityWithout(node -> false);
         }
 
         public boolean isUnderReplicated() {
-            return live.size() < replicas.size();
+            return live.size() < replicas.size() || hasLeader() && voters.able().size() < replicas.size();
         }
 
         /** Whether appends and default reads are served. */
@@ -193,6 +196,18 @@ public record ClusterSnapshot(
 
     public Optional<NodeView> node(int id) {
         return nodes.stream().filter(node -> node.id() == id).findFirst();
+    }
+
+    /** The peers that are up, but that a node which is up does not hear. Two such nodes cannot form a majority. */
+    public List<Integer> brokenLinksOf(NodeView node) {
+        Predicate<NodeView> isMember = other -> other.state() == State.UP
+                && other.trouble().isEmpty()
+                && !other.standing().equals("added");
+        return isMember.test(node)
+                ? node.unheard().stream()
+                        .filter(peer -> node(peer).filter(isMember).isPresent())
+                        .toList()
+                : List.of();
     }
 
     public Optional<GroupView> partition(String topic, int partition) {
@@ -371,9 +386,17 @@ public record ClusterSnapshot(
                         standing(node),
                         trouble(id),
                         ownAnswer(id).getVersion(),
-                        ownAnswer(id).getCommit()));
+                        ownAnswer(id).getCommit(),
+                        unheardBy(id)));
             }
             return nodes;
+        }
+
+        private List<Integer> unheardBy(int id) {
+            return ownAnswer(id).getNodesList().stream()
+                    .filter(peer -> peer.getNodeId() != id && peer.getState() != NodeState.NODE_STATE_UP)
+                    .map(Node::getNodeId)
+                    .toList();
         }
 
         /** An empty answer if the node gave none. */
@@ -507,7 +530,7 @@ public record ClusterSnapshot(
             Map<Integer, String> quarantined = new TreeMap<>();
             OptionalLong leaderMark = OptionalLong.empty();
             OptionalLong highestMark = OptionalLong.empty();
-            long uncommittedMillis = 0;
+            Group leader = Group.getDefaultInstance();
             Set<Integer> empty = new TreeSet<>();
             for (Reported each : reported.getOrDefault(groupId, List.of())) {
                 Group local = each.replica();
@@ -524,22 +547,20 @@ public record ClusterSnapshot(
                     quarantined.put(each.nodeId(), local.getFailure());
                 } else if (each.nodeId() == claim.leaderId()) {
                     leaderMark = OptionalLong.of(mark);
-                    uncommittedMillis = local.getUncommittedMs();
+                    leader = local;
                 } else {
                     highestMark = OptionalLong.of(Math.max(mark, highestMark.orElse(0)));
                 }
             }
-            List<Integer> live = replicas.stream()
-                    .filter(node -> states.getOrDefault(node, State.DOWN).isHeard()
+            Predicate<Integer> takesPart =
+                    node -> states.getOrDefault(node, State.DOWN).isHeard()
                             && !lost.contains(node)
                             && !failures.containsKey(node)
-                            && !quarantined.containsKey(node))
-                    .toList();
+                            && !quarantined.containsKey(node);
+            List<Integer> live = replicas.stream().filter(takesPart).toList();
             boolean heard = live.contains(claim.leaderId())
                     || partition.getLeavingList().contains(claim.leaderId())
                             && states.getOrDefault(claim.leaderId(), State.DOWN).isHeard();
-            List<Integer> voters =
-                    topic.isEmpty() ? ownAnswer(claim.leaderId()).getMetadata().getVotersList() : votersOf(partition);
             return new GroupView(
                     topic,
                     partition.getPartition(),
@@ -547,22 +568,13 @@ public record ClusterSnapshot(
                     claim.generation(),
                     List.copyOf(replicas),
                     live,
-                    2 * voters.stream().filter(live::contains).count() > voters.size(),
+                    Voters.of(partition, replicas, leader, takesPart),
                     failures,
                     quarantined,
                     leaderMark.isPresent() ? leaderMark : highestMark,
                     moving(partition),
-                    uncommittedMillis,
+                    leader.getUncommittedMs(),
                     live.equals(replicas) && empty.containsAll(replicas) ? readmittedMajority(partition) : List.of());
-        }
-
-        /** Empty if a replica leaves, since only the leader knows which side of the move votes. */
-        private static List<Integer> votersOf(Partition partition) {
-            return partition.getLeavingCount() > 0
-                    ? List.of()
-                    : partition.getReplicasList().stream()
-                            .filter(node -> !partition.getJoiningList().contains(node))
-                            .toList();
         }
 
         /** The old member of a readmitted node leaves, while the node stays. Any other node that leaves may have the log. */

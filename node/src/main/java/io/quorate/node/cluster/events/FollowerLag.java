@@ -72,6 +72,8 @@ public final class FollowerLag {
             groups.put(groupId, led);
         }
         led.seen = true;
+        // A node can return as another member. It must not inherit the lag of the one that has left.
+        led.followers.keySet().removeIf(member -> !core.membership().isMember(member));
         if (core.isQuiescent() && led.allCaughtUp() && !core.missesFollowers()) {
             return false; // A group is idle only if its followers have everything, or are absent.
         }

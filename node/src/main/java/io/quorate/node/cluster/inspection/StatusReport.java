@@ -40,6 +40,7 @@ final class StatusReport {
     private final Tally tally;
     private final ClusterSnapshot cluster;
     private final Map<Integer, DescribeClusterResponse> views;
+    private final List<Integer> neededByRegistry;
     private final ClusterStatus.Builder status = ClusterStatus.newBuilder();
 
     private StatusReport(Round round, Tally tally) {
@@ -47,6 +48,7 @@ final class StatusReport {
         this.tally = tally;
         this.cluster = Tally.nodesOf(round).withPartitions(tally.unwell);
         this.views = round.views();
+        this.neededByRegistry = Tally.neededBy(cluster.metadata(), Tally.withDiskTrouble(cluster));
     }
 
     /** @param reportAges the time since each node last answered, in ms */
@@ -80,7 +82,9 @@ final class StatusReport {
                 .setPartitions(tally.counts)
                 .setAnyNodeMayFail(health.level() != Health.Level.UNAVAILABLE
                         && doubt.isEmpty()
-                        && cluster.nodes().stream().allMatch(this::isKnown)
+                        && cluster.nodes().stream()
+                                .allMatch(node -> isKnown(node)
+                                        && cluster.brokenLinksOf(node).isEmpty())
                         && status.getNodesList().stream().allMatch(node -> node.getNeededBy() == 0))
                 .setFigures(Loads.of(round.reports().values()))
                 .build();
@@ -153,8 +157,7 @@ final class StatusReport {
 
     private NodeStatus.Builder nodeOf(NodeView node) {
         Tally.Share share = tally.shareOf(node.id());
-        List<GroupView> registry =
-                Tally.neededBy(cluster.metadata()).contains(node.id()) ? List.of(cluster.metadata()) : List.of();
+        List<GroupView> registry = neededByRegistry.contains(node.id()) ? List.of(cluster.metadata()) : List.of();
         String standing = node.standing().isEmpty() ? "ACTIVE" : node.standing().toUpperCase(Locale.ROOT);
         NodeStatus.Builder row = NodeStatus.newBuilder()
                 .setNodeId(node.id())

@@ -5,6 +5,7 @@ import io.quorate.node.api.InternalTopic;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
 import io.quorate.node.cluster.diagnosis.SingleCopies;
+import io.quorate.node.cluster.diagnosis.Voters;
 import io.quorate.node.cluster.diagnosis.ZoneDiagnosis;
 import io.quorate.v1.PartitionCounts;
 import java.util.ArrayList;
@@ -28,10 +29,15 @@ final class Tally {
         Tally of(Round round) {
             List<Object> now = new ArrayList<>();
             ClusterSnapshot nodes = nodesOf(round);
-            nodes.nodes().forEach(node -> now.add(List.of(node.id(), node.state(), node.standing(), node.zone())));
+            nodes.nodes()
+                    .forEach(node -> now.add(List.of(
+                            node.id(),
+                            node.state(),
+                            node.standing(),
+                            node.zone(),
+                            ZoneDiagnosis.hasDiskTrouble(node))));
             if (ZoneDiagnosis.appliesTo(nodes)) {
                 now.add(List.of(nodes.metadata().live(), nodes.metadata().isServed()));
-                nodes.nodes().forEach(node -> now.add(ZoneDiagnosis.hasDiskTrouble(node)));
             }
             // Equal topics are usually the same objects, which makes the comparison quick.
             round.views()
@@ -68,13 +74,14 @@ final class Tally {
 
     private Tally(Round round) {
         ClusterSnapshot cluster = round.snapshot();
+        List<Integer> unfit = withDiskTrouble(cluster);
         rows = PartitionRow.of(cluster, round.views().values());
         for (PartitionRow row : rows) {
             GroupView view = row.view();
             byTopic.computeIfAbsent(view.topic(), name -> new ArrayList<>()).add(row);
             share(view.leaderId()).leads++;
             view.replicas().forEach(node -> share(node).replicas++);
-            neededBy(view).forEach(node -> share(node).neededBy.add(view));
+            neededBy(view, unfit).forEach(node -> share(node).neededBy.add(view));
         }
         topics = List.copyOf(byTopic.keySet());
         userTopics = (int) topics.stream().filter(name -> !isInternal(name)).count();
@@ -101,9 +108,27 @@ final class Tally {
                 round.unasked());
     }
 
-    /** The nodes whose failure would end the quorum of a group. */
-    static List<Integer> neededBy(GroupView group) {
-        return group.live().size() == group.replicas().size() / 2 + 1 ? group.live() : List.of();
+    /**
+     * The nodes whose failure would end the quorum of a group.
+     *
+     * @param unfit the nodes whose disks take no appends
+     */
+    static List<Integer> neededBy(GroupView group, List<Integer> unfit) {
+        Voters voters = group.voters();
+        return !group.hasQuorum()
+                ? List.of()
+                : (voters.able().isEmpty() ? group.live() : voters.able())
+                        .stream()
+                                .filter(node -> !voters.haveMajorityWithout(
+                                        other -> other.equals(node) || unfit.contains(other)))
+                                .toList();
+    }
+
+    static List<Integer> withDiskTrouble(ClusterSnapshot cluster) {
+        return cluster.nodes().stream()
+                .filter(ZoneDiagnosis::hasDiskTrouble)
+                .map(ClusterSnapshot.NodeView::id)
+                .toList();
     }
 
     static boolean isInternal(String topic) {

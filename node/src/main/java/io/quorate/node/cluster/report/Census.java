@@ -4,6 +4,7 @@ package io.quorate.node.cluster.report;
 import io.quorate.internal.v1.LogReport;
 import io.quorate.logstore.SegmentInfo;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.Voters;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.hosting.HostedReplica;
 import io.quorate.node.replication.replica.Replica;
@@ -104,9 +105,36 @@ final class Census {
                 });
             } else if (sound.get().core().role() == RaftCore.Role.LEADER) {
                 leaders[0]++;
+                weakened(sound.get()).ifPresent(troubled::add);
             }
         };
         Slices.each(loop, node.replicas().groupIds(), look, () -> then.accept(new Roles(troubled, leaders[0])));
+    }
+
+    /** Only the leader knows if the voters are not the wanted ones, or if a follower lags whose node is heard. */
+    private Optional<Group> weakened(Replica leader) {
+        RaftCore core = leader.core();
+        long groupId = leader.name().groupId();
+        boolean hasWantedVoters = node.registry()
+                .partition(groupId)
+                .filter(wanted ->
+                        wanted.isSettled() && core.membership().voters().equals(wanted.holders()))
+                .isPresent();
+        boolean mayLag = core.followers().stream()
+                .anyMatch(follower -> follower.matchIndex() < core.commitIndex()
+                        && node.peers().takesPart(MemberId.node(follower.follower())));
+        if (hasWantedVoters && !mayLag) {
+            return Optional.empty();
+        }
+        Group whole = ViewCodec.toProto(node.withLag().apply(leader.view(0)));
+        Group.Builder group = Group.newBuilder()
+                .setGroupId(groupId)
+                .setRole(whole.getRole())
+                .setLeaderId(whole.getLeaderId())
+                .setLastIndex(whole.getLastIndex())
+                .addAllVoters(whole.getVotersList());
+        whole.getFollowersList().stream().filter(Voters::lags).forEach(group::addFollowers);
+        return hasWantedVoters && group.getFollowersCount() == 0 ? Optional.empty() : Optional.of(group.build());
     }
 
     private static boolean isSound(Replica replica) {

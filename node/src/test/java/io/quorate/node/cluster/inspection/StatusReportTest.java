@@ -281,6 +281,50 @@ class StatusReportTest {
     }
 
     @Test
+    @DisplayName("is degraded if two followers do not hear each other, since they could elect no leader")
+    void brokenLink() {
+        cluster(1);
+        view(2).getNodesBuilder(2).setState(NodeState.NODE_STATE_DOWN);
+
+        assertEquals("degraded: node 2 does not hear node 3; everything is served", status().getSentence());
+        assertFalse(status().getAnyNodeMayFail());
+    }
+
+    @Test
+    @DisplayName("needs both other nodes while a disk is stalled")
+    void stalledVoter() {
+        cluster(1);
+        Tally.Cache tallies = new Tally.Cache();
+        tallies.of(round());
+        view(2).getDiskBuilder().setStalled(true);
+
+        ClusterStatus status = StatusReport.of(round(), tallies.of(round()), Map.of());
+
+        assertFalse(status.getAnyNodeMayFail());
+        assertEquals(
+                List.of(2, 0, 2),
+                status.getNodesList().stream().map(NodeStatus::getNeededBy).toList());
+    }
+
+    @Test
+    @DisplayName("calls a partition served whose only voter leads, while the node that is to have it is down")
+    void wantedNodeIsDown() {
+        cluster(1);
+        reports.remove(3);
+        List.of(1, 2).forEach(node -> view(node).getNodesBuilder(2).setState(NodeState.NODE_STATE_DOWN));
+        view(1).getTopicsBuilder(0)
+                .getPartitionsBuilder(0)
+                .clearReplicas()
+                .addReplicas(3)
+                .addJoining(3)
+                .addLeaving(1);
+
+        assertEquals(
+                "degraded: node 3 is down; under-replicated: metadata, orders/0; everything is served",
+                status().getSentence());
+    }
+
+    @Test
     @DisplayName("counts a node of an older release as up, and a node that only fails to answer as silent")
     void olderRelease() {
         cluster(1);

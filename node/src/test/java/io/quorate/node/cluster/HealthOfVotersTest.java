@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.Health;
+import io.quorate.node.cluster.report.ViewCodec;
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.v1.ClusterStatus;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("The status of a cluster whose nodes are all up")
+class HealthOfVotersTest {
+    private static final String DEGRADED = "degraded: under-replicated: orders/0; everything is served";
+
+    private final InspectedCluster inspected = new InspectedCluster();
+    private final VirtualCluster cluster = inspected.cluster;
+
+    @Test
+    @DisplayName("is degraded while a follower confirms no entries")
+    void followerLags() {
+        TopicPartition orders = cluster.topic("orders");
+        withhold(orders, cluster.follower(orders));
+        cluster.append(orders, VirtualCluster.plain("a"));
+        cluster.run(5_000);
+
+        assertDegradedUntilEntriesFlow();
+    }
+
+    @Test
+    @DisplayName("is degraded while the new replicas of a partition are being copied")
+    void replicasJoin() {
+        long groupId =
+                cluster.create("orders", 1, 1, 0).value().partitions().get(0).groupId();
+        cluster.leader(new TopicPartition("orders", 0));
+        cluster.network().drop((from, message) -> isFor(groupId, message));
+        cluster.alter("orders", TopicSettings.Change.NONE, 0, 3);
+        cluster.run(1_000);
+
+        assertDegradedUntilEntriesFlow();
+    }
+
+    @Test
+    @DisplayName("is degraded until a readmitted node has its replica, and then forgets the lag of the lost disk")
+    void readmitted() {
+        TopicPartition orders = cluster.topic("orders");
+        VirtualNode lost = cluster.all().stream()
+                .filter(node -> node != cluster.leader(orders) && node != cluster.metadataLeader())
+                .findFirst()
+                .orElseThrow();
+        lost.crash();
+        lost.loseDisk();
+        cluster.append(orders, VirtualCluster.plain("a"));
+        withhold(orders, lost);
+        lost.start();
+        cluster.run(3_000);
+        cluster.change(new ClusterChange.ReadmitNode(lost.id().value())).value();
+        cluster.run(3_000);
+
+        assertEquals(DEGRADED, sentenceOfViews());
+
+        cluster.network().drop((from, message) -> false);
+        cluster.await("a healthy cluster", () -> sentenceOfViews().startsWith("healthy"));
+    }
+
+    private void withhold(TopicPartition partition, VirtualNode follower) {
+        long groupId =
+                VirtualCluster.marks(cluster.leader(partition), partition).groupId();
+        cluster.network().drop((from, message) -> from.equals(follower.id()) && isFor(groupId, message));
+    }
+
+    private static boolean isFor(long groupId, PeerMessage message) {
+        return message instanceof PeerMessage.ForGroup forGroup && forGroup.groupId() == groupId;
+    }
+
+    private void assertDegradedUntilEntriesFlow() {
+        assertEquals(DEGRADED, sentenceOfViews());
+        assertEquals(DEGRADED, status().getSentence());
+        assertFalse(status().getAnyNodeMayFail());
+
+        cluster.network().drop((from, message) -> false);
+        cluster.run(3_000);
+
+        assertEquals(io.quorate.v1.Health.HEALTH_HEALTHY, status().getHealth());
+    }
+
+    /** As a node makes it for the console. */
+    private ClusterStatus status() {
+        return inspected.<ClusterStatus>ask(inspected.inspector::status).value();
+    }
+
+    /** As the command line makes it. */
+    private String sentenceOfViews() {
+        return Health.of(ClusterSnapshot.of(cluster.running().stream()
+                        .map(node -> ViewCodec.toProto(node.api().view(), "1", ""))
+                        .toList()))
+                .sentence();
+    }
+}
