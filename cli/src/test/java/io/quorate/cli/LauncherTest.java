@@ -142,6 +142,58 @@ class LauncherTest {
         assertChosen(Map.of(), heap, heap, "Serial");
     }
 
+    @ParameterizedTest(name = "{0}: {1} gives {2}")
+    @CsvSource({
+        "0::/a/b,a/b/memory.max=32768 a/memory.max=2048,2048m",
+        "0::/a/b,a/b/memory.max=32768 a/memory.max=4096 memory.max=2048,2048m",
+        "0::/a/b,a/b/memory.max=2048 a/memory.max=32768,2048m",
+        "0::/a/b,a/b/memory.max=32768 a/b/memory.high=2048,2048m",
+        "0::/a/b,a/b/memory.max=32768 a/memory.high=2048,2048m",
+        "0::/a/b,a/b/memory.high=32768,0m",
+        "0::/a/b,a/b/cpu.weight=1 memory.max=512,512m",
+        "0::/a/b,a/b/cpu.weight=1 memory.max=2048,0m",
+        "4:memory:/docker/1/a,memory/memory.limit_in_bytes=32768 memory/a/memory.limit_in_bytes=2048,2048m",
+        "4:memory:/docker/1/a,memory/memory.limit_in_bytes=2048 memory/a/memory.limit_in_bytes=32768,2048m"
+    })
+    @DisplayName("sizes a server for the lowest limit above it, but lets only its own limit make it larger")
+    void limitsOfHierarchy(String membership, String mebibytes, String total) throws Exception {
+        write("proc/self/cgroup", membership);
+        for (String limit : mebibytes.split(" ", -1)) {
+            String[] parts = limit.split("=", 2);
+            write("sys/fs/cgroup/" + parts[0], String.valueOf(Long.parseLong(parts[1]) << 20));
+        }
+
+        assertEquals(total, last(run(Map.of(), "server").lines(), "-Dquorate.memory.total="));
+    }
+
+    @Test
+    @DisplayName("obeys a limit of version 1 on a group that its container cannot see")
+    void limitOutOfSight() throws Exception {
+        write("proc/self/cgroup", "4:memory:/docker/1");
+        write("sys/fs/cgroup/memory/memory.limit_in_bytes", String.valueOf(32L << 30));
+        write("sys/fs/cgroup/memory/memory.stat", "cache 1\nhierarchical_memory_limit " + (2L << 30));
+
+        assertEquals("2048m", last(run(Map.of(), "server").lines(), "-Dquorate.memory.total="));
+    }
+
+    @Test
+    @DisplayName("refuses a QUORATE_MEMORY beyond a limit above it or beyond the machine, and lowers it to memory.high")
+    void memoryAgainstHierarchy() throws Exception {
+        Map<String, String> eight = Map.of("QUORATE_MEMORY", "8GiB");
+        write("proc/self/cgroup", "0::/a");
+        write("sys/fs/cgroup/a/memory.max", "max");
+        write("sys/fs/cgroup/memory.max", String.valueOf(2L << 30));
+        assertRefused(eight, "QUORATE_MEMORY is 8192MiB, but the limit of a control group above this one is 2048MiB");
+
+        write("sys/fs/cgroup/memory.max", "max");
+        write("sys/fs/cgroup/a/memory.max", String.valueOf(8L << 30));
+        write("sys/fs/cgroup/a/memory.high", String.valueOf(6L << 30));
+        assertEquals("6144m", last(run(eight, "server").lines(), "-Dquorate.memory.total="));
+
+        write("proc/meminfo", "MemTotal: " + 7900 * 1024 + " kB");
+        assertRefused(eight, "QUORATE_MEMORY is 8192MiB, but the machine has 7900MiB");
+    }
+
     @Test
     @DisplayName("counts no more memory than the machine has, and no more cores than the container's quota")
     void machineAndQuota() throws Exception {
