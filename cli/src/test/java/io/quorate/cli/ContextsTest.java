@@ -129,6 +129,15 @@ class ContextsTest {
         assertTrue(run("context list").out().contains("jürgen"));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"{\n\u00a0\"contexts\": {}}", "{\n\"contexts\"\u00a0: {}}"})
+    @DisplayName("that fails for an invisible character is refused with that character and its line:")
+    void oddCharacter(String json) throws Exception {
+        Files.writeString(directory.resolve("contexts.json"), json);
+
+        assertTrue(run("context list").err().contains("U+00A0 (no-break space) in line 2"));
+    }
+
     @Test
     @DisplayName("that is no JSON is refused with the line, and without a Java class")
     void malformed() throws Exception {

@@ -77,6 +77,23 @@ class ShowConfigTest {
         assertTrue(ran.err().contains("does not name log-1.example"), ran.err());
     }
 
+    @ParameterizedTest(name = "{2}")
+    @CsvSource({
+        "'ad\u200bmin:correct horse', 2, U+200B (zero width space)",
+        "'\u0430dmin:correct horse', 2, U+0430 (cyrillic small letter a)",
+        "'admin\uff1acorrect horse', 2, U+FF1A (fullwidth colon)",
+        "'admin:correct horse\u00a0', 0, U+00A0 (no-break space)"
+    })
+    @DisplayName("names an invisible or look-alike character in the administrator's file, but not the password:")
+    void oddAdministrator(String line, int exitCode, String character) throws IOException {
+        Files.writeString(directory.resolve("admin"), line);
+
+        Ran ran = run("server --check --config node.yaml");
+
+        assertEquals(exitCode, ran.exitCode());
+        assertTrue(ran.err().contains(character) && !ran.err().contains("horse"), ran.err());
+    }
+
     @Test
     @DisplayName("names the cause, and no Java class, if a file is a directory")
     void unreadable() {

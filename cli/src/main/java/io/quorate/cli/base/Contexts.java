@@ -12,6 +12,7 @@ import com.google.gson.JsonSyntaxException;
 import io.quorate.cli.base.Access.Key;
 import io.quorate.cli.output.Json;
 import io.quorate.wire.text.FileKind;
+import io.quorate.wire.text.OddCharacter;
 import io.quorate.wire.text.TextFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -150,12 +151,13 @@ public final class Contexts {
     }
 
     private void load(Path file) {
+        String json = "";
         try {
             byte[] bytes = TextFile.bytesOf(file, MAX_BYTES);
             if (bytes.length > MAX_BYTES) {
                 throw new JsonParseException("it has more than " + MAX_BYTES + " bytes");
             }
-            String json = decode(bytes);
+            json = decode(bytes);
             JsonObject root = object("its content", JsonParser.parseString(json));
             object("contexts", root.remove("contexts"))
                     .asMap()
@@ -166,7 +168,11 @@ public final class Contexts {
             }
             checkNoneLeft("it", root);
         } catch (JsonParseException | IllegalArgumentException | CliException e) {
-            throw CliException.usage(file + " is damaged: " + problemOf(e), "correct or delete it");
+            String odd = OddCharacter.in(json).stream()
+                    .findFirst()
+                    .map(character -> "; it has " + character)
+                    .orElse("");
+            throw CliException.usage(file + " is damaged: " + problemOf(e) + odd, "correct or delete it");
         } catch (IOException e) {
             throw new CliException(ExitCode.FAILED, "IO", file + " " + TextFile.whyUnreadable(e), "", e);
         }

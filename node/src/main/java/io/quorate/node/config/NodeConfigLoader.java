@@ -2,6 +2,9 @@
 package io.quorate.node.config;
 
 import io.quorate.node.text.Suggestion;
+import io.quorate.wire.text.FileKind;
+import io.quorate.wire.text.OddCharacter;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,6 +72,9 @@ public final class NodeConfigLoader {
                 set(name, text, origin);
             }
         });
+        if (!problems.isEmpty()) {
+            yaml.oddCharacters().ifPresent(odd -> problems.add(0, odd));
+        }
     }
 
     private void readEnvironment(TreeMap<String, String> environment) {
@@ -80,7 +86,7 @@ public final class NodeConfigLoader {
                 set(key.name(), text.trim(), ConfigOrigin.environment(variable));
             } else if (!ForeignVariables.include(variable, text)
                     && keys.values().stream().anyMatch(known -> variable.startsWith(known.environmentSection()))) {
-                problems.add("environment variable " + variable + " sets no known key"
+                problems.add("environment variable " + variable + " sets no known key" + noteOn(variable)
                         + Suggestion.of(variable, byVariable.keySet()));
             }
         });
@@ -89,7 +95,8 @@ public final class NodeConfigLoader {
     private void readOverride(String override) {
         int equals = override.indexOf('=');
         if (equals < 0) {
-            problems.add("\"" + override + "\" (" + ConfigOrigin.FLAG + "): expected section.key=value");
+            problems.add(
+                    "\"" + override + "\" (" + ConfigOrigin.FLAG + "): expected section.key=value" + noteOn(override));
         } else {
             set(
                     override.substring(0, equals).trim(),
@@ -101,7 +108,8 @@ public final class NodeConfigLoader {
     private void set(String name, String text, ConfigOrigin origin) {
         ConfigKey<?> key = keys.get(name);
         if (key == null) {
-            problems.add("unknown key " + quoted(name) + " (" + origin + ")" + Suggestion.of(name, keys.keySet()));
+            problems.add("unknown key " + quoted(name) + " (" + origin + ")" + noteOn(name)
+                    + Suggestion.of(name, keys.keySet()));
             return;
         }
         if (isPem(text)) {
@@ -112,13 +120,35 @@ public final class NodeConfigLoader {
         try {
             settings.put(name, setting(key, text, origin));
         } catch (IllegalArgumentException e) {
-            problems.add(name + " = " + quoted(text) + " (" + origin + "): " + e.getMessage());
+            problems.add(name + " = " + quoted(text) + " (" + origin + "): " + e.getMessage() + noteOn(text));
         }
     }
 
     private static <T> EffectiveConfig.Setting setting(ConfigKey<T> key, String text, ConfigOrigin origin) {
         T value = key.type().parse(text);
-        return new EffectiveConfig.Setting(value, key.type().format(value), origin);
+        String understood = key.type().format(value);
+        if (!OddCharacter.in(understood).isEmpty() && !(value instanceof Path path && mayExist(path))) {
+            throw new IllegalArgumentException("it is not what it looks like, so type it again"
+                    + (value instanceof Path ? ", or create it first if it is meant" : ""));
+        }
+        return new EffectiveConfig.Setting(value, understood, origin);
+    }
+
+    /** A path that exists is meant as it is, whatever its characters are. */
+    private static boolean mayExist(Path path) {
+        try {
+            return FileKind.exists(path);
+        } catch (UncheckedIOException toldWhenOpened) {
+            return true;
+        }
+    }
+
+    /** Names a character that the operator cannot see in the text; empty if there is none. */
+    private static String noteOn(String text) {
+        return OddCharacter.in(text).stream()
+                .findFirst()
+                .map(odd -> "; it has the character " + odd.name())
+                .orElse("");
     }
 
     private static boolean isPem(String text) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.config;
 
+import io.quorate.wire.text.OddCharacter;
 import io.quorate.wire.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -10,6 +11,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.ReaderException;
@@ -25,20 +28,26 @@ import org.snakeyaml.engine.v2.schema.FailsafeSchema;
 final class YamlSource {
     static final int MAX_BYTES = 64 << 10;
 
+    private static final int MAX_NAMED_CHARACTERS = 5;
+    private static final Pattern COMMENT = Pattern.compile("(?md)(^|[ \t\r])#[^\r\n]*");
+
     private final String path;
+    private final String text;
     private final Map<String, String> values = new TreeMap<>();
     private final List<String> problems = new ArrayList<>();
     private final List<String> lists = new ArrayList<>();
 
     private YamlSource(Path path) {
         this.path = path.toString();
+        this.text = text(path);
     }
 
     /** @throws ConfigException if it cannot be read, is not YAML or has another shape */
     static YamlSource read(Path path) {
         YamlSource source = new YamlSource(path);
-        source.flatten(source.parse(source.text(path)));
+        source.flatten(source.parse());
         if (!source.problems.isEmpty()) {
+            source.oddCharacters().ifPresent(odd -> source.problems.add(0, odd));
             throw new ConfigException(source.problems);
         }
         return source;
@@ -52,6 +61,19 @@ final class YamlSource {
     /** Whether the value of {@code key} was written as a YAML list. */
     boolean isList(String key) {
         return lists.contains(key);
+    }
+
+    /** Names the invisible and look-alike characters outside of comments. They are the likely cause of any problem. */
+    Optional<String> oddCharacters() {
+        List<OddCharacter> odd = OddCharacter.in(COMMENT.matcher(text).replaceAll("$1"));
+        if (odd.isEmpty()) {
+            return Optional.empty();
+        }
+        String named =
+                odd.stream().limit(MAX_NAMED_CHARACTERS).map(String::valueOf).collect(Collectors.joining(" and "));
+        int more = odd.size() - MAX_NAMED_CHARACTERS;
+        return Optional.of("configuration file " + path + " has " + named + (more > 0 ? " and " + more + " more" : "")
+                + "; type that place again, or write it as an escape within double quotes if it is meant");
     }
 
     private String text(Path file) {
@@ -68,7 +90,7 @@ final class YamlSource {
         }
     }
 
-    private Optional<Object> parse(String text) {
+    private Optional<Object> parse() {
         LoadSettings settings = LoadSettings.builder()
                 .setLabel(path)
                 .setSchema(new FailsafeSchema())
@@ -81,16 +103,21 @@ final class YamlSource {
         try {
             return Optional.ofNullable(new Load(settings).loadFromString(text));
         } catch (ReaderException e) {
-            throw forbidden(text, e.getCodePoint());
+            throw forbidden(e.getCodePoint());
         } catch (StackOverflowError e) {
             // The parser has no limit on nesting.
             throw new ConfigException("configuration file " + path + " is nested too deeply; it has two levels");
         } catch (YamlEngineException e) {
-            throw new ConfigException("configuration file " + path + " is not valid YAML: " + e.getMessage());
+            throw malformed("is not valid YAML: " + e.getMessage());
         }
     }
 
-    private ConfigException forbidden(String text, int character) {
+    /** After an odd character the parser goes on for some lines, so its own words would point at the wrong ones. */
+    private ConfigException malformed(String problem) {
+        return new ConfigException(oddCharacters().orElse("configuration file " + path + " " + problem));
+    }
+
+    private ConfigException forbidden(int character) {
         long line = text.substring(0, text.indexOf(character) + 1).lines().count();
         return new ConfigException(String.format(
                 Locale.ROOT,
@@ -105,7 +132,7 @@ final class YamlSource {
             return;
         }
         if (!(document.get() instanceof Map<?, ?> sections)) {
-            throw new ConfigException("configuration file " + path + " must be a mapping of sections to keys");
+            throw malformed("must be a mapping of sections to keys");
         }
         sections.forEach((section, content) -> {
             if (content instanceof Map<?, ?> keys) {
@@ -123,17 +150,17 @@ final class YamlSource {
     }
 
     private void put(String key, Object value) {
-        String text;
+        String flat;
         if (value instanceof String scalar) {
-            text = scalar.trim();
+            flat = scalar.trim();
         } else if (value instanceof List<?> list && list.stream().allMatch(String.class::isInstance)) {
-            text = String.join(",", list.stream().map(String::valueOf).toList());
+            flat = String.join(",", list.stream().map(String::valueOf).toList());
             lists.add(key);
         } else {
             problems.add(key + " (file " + path + "): expected one value or a list of values");
             return;
         }
-        if (values.put(key, text) != null) {
+        if (values.put(key, flat) != null) {
             problems.add(key + " (file " + path + "): set twice");
         }
     }

@@ -19,8 +19,9 @@ public final class ConfiguredFiles {
      */
     public static List<String> check(NodeConfig config) {
         List<String> problems = new ArrayList<>();
+        List<String> warnings = new ArrayList<>();
         try {
-            config.adminFile().ifPresent(AdminFile::read);
+            config.adminFile().ifPresent(file -> AdminFile.read(file, warnings::add));
         } catch (ConfigException unusable) {
             problems.addAll(unusable.problems());
         }
@@ -35,6 +36,7 @@ public final class ConfiguredFiles {
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        return tls.warnings(config.settings().clientAddress());
+        warnings.addAll(tls.warnings(config.settings().clientAddress()));
+        return warnings;
     }
 }

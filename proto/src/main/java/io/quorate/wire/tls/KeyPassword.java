@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.wire.tls;
 
+import io.quorate.wire.text.OddCharacter;
 import io.quorate.wire.text.TextFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -57,7 +58,16 @@ public final class KeyPassword {
     /** A wrong password cannot be told from damage. */
     static TlsFileException doesNotOpen(Path file, Path passwordFile) {
         return new TlsFileException(
-                file, "does not open with the password in " + passwordFile + "; correct that, or copy the file again");
+                file,
+                "does not open with the password in " + passwordFile + noteOn(read(passwordFile))
+                        + "; correct that, or copy the file again");
+    }
+
+    /** Names an invisible character in a password that has failed; empty if there is none. */
+    static String noteOn(String password) {
+        return OddCharacter.invisibleIn(password)
+                .map(name -> " (the password has the invisible character " + name + ")")
+                .orElse("");
     }
 
     private static TlsFileException unusable(Path file, String problem) {

@@ -4,6 +4,7 @@ package io.quorate.wire.tls;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.quorate.wire.text.OddCharacter;
 import io.quorate.wire.text.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * Reads and writes certificates and private keys as PEM (RFC 7468). Text between the blocks is skipped, so one file may
@@ -47,16 +49,30 @@ public final class Pem {
     private static final byte[] RSA = Der.objectId(1, 2, 840, 113549, 1, 1, 1);
     static final byte[] EC = Der.objectId(1, 2, 840, 10045, 2, 1);
 
-    private record Block(String label, String body) {
-        /** A copy from a web page may have spaces that do not break. */
+    /** The line that begins or ends a block, with any kind of dashes and capitals. */
+    private static final Pattern BOUNDARY = Pattern.compile("\\s*\\p{Pd}+\\p{Lu}{3,5} [\\p{Lu}\\d ]+\\p{Pd}+\\s*");
+
+    /** The body lies between two indexes of the file's text. */
+    private record Block(String label, String text, int start, int end) {
+        String body() {
+            return text.substring(start, end);
+        }
+
+        /** A file that is not UTF-8 may still have spaces that do not break. */
         byte[] bytes(Path file, String damaged) {
+            String body = body();
             if (body.contains("\\n")) {
                 throw new TlsFileException(file, "has \\n in place of line ends; replace each with a real one");
             }
             try {
                 return Base64.getDecoder().decode(body.replaceAll("\\s|\u00c2?\u00a0", ""));
             } catch (IllegalArgumentException notBase64) {
-                throw new TlsFileException(file, damaged, notBase64);
+                String cause = IntStream.range(start, end)
+                        .filter(at -> text.charAt(at) > '\u00a0')
+                        .mapToObj(at -> ": it has " + OddCharacter.at(text, at))
+                        .findFirst()
+                        .orElse("");
+                throw new TlsFileException(file, damaged + cause, notBase64);
             }
         }
 
@@ -119,7 +135,9 @@ public final class Pem {
         String password = KeyPassword.read(passwordFile);
         Matcher header = DEK_INFO.matcher(key.body());
         boolean traditional = header.find();
-        byte[] encrypted = (traditional ? new Block(key.label(), key.body().substring(header.end())) : key)
+        byte[] encrypted = (traditional
+                        ? new Block(key.label(), key.text(), key.start() + header.end(), key.end())
+                        : key)
                 .bytes(file, DAMAGED_KEY);
         try {
             byte[] der = traditional
@@ -196,9 +214,9 @@ public final class Pem {
     }
 
     private static List<Block> blocks(Path file, String kind) {
-        // PEM is ASCII. Without its zero bytes, so is the UTF-16 that PowerShell writes.
         byte[] bytes = bytesOf(file);
-        String text = new String(bytes, ISO_8859_1).replace("\0", "");
+        String text = textOf(bytes);
+        checkBoundaries(file, text);
         List<Block> all = new ArrayList<>();
         Matcher begin = BEGIN.matcher(text);
         int end = 0;
@@ -207,7 +225,7 @@ public final class Pem {
             if (end < 0) {
                 throw new TlsFileException(file, "is cut off: END " + begin.group(1) + " is missing; copy it again");
             }
-            all.add(new Block(begin.group(1), text.substring(begin.end(), end)));
+            all.add(new Block(begin.group(1), text, begin.end(), end));
         }
         if (all.isEmpty()) {
             throw new TlsFileException(file, OtherForms.ofFile(bytes, kind));
@@ -218,6 +236,26 @@ public final class Pem {
             throw new TlsFileException(file, OtherForms.ofLabel(all.get(0).label(), kind));
         }
         return wanted;
+    }
+
+    /** A copy from a web page may have invisible characters. They mean nothing in PEM. */
+    private static String textOf(byte[] bytes) {
+        try {
+            return OddCharacter.visible(TextFile.decode(bytes));
+        } catch (IllegalArgumentException otherEncoding) {
+            // PEM is ASCII. Without its zero bytes, so is UTF-16.
+            return new String(bytes, ISO_8859_1).replace("\0", "");
+        }
+    }
+
+    /** A block whose first line only looks right would be skipped in silence. */
+    private static void checkBoundaries(Path file, String text) {
+        List<String> lines = text.lines().toList();
+        for (OddCharacter odd : OddCharacter.in(text)) {
+            if (BOUNDARY.matcher(lines.get(odd.line() - 1)).matches()) {
+                throw new TlsFileException(file, "has " + odd + "; copy it again as plain text");
+            }
+        }
     }
 
     private static String format(String label, byte[] der) {

@@ -72,7 +72,9 @@ final class Pkcs12 {
                 cause instanceof UnrecoverableKeyException || cause.getCause() instanceof UnrecoverableKeyException;
         if (password.chars().anyMatch(c -> c < ' ' || c > '~')) {
             return new TlsFileException(
-                    file, "is PKCS#12, which Java opens only with a password of printable ASCII; " + CONVERT);
+                    file,
+                    "is PKCS#12, which Java opens only with a password of printable ASCII"
+                            + KeyPassword.noteOn(password) + "; " + CONVERT);
         } else if (!locked) {
             return new TlsFileException(file, "is PKCS#12, but damaged or in a form that Java cannot read; " + CONVERT);
         }

@@ -57,6 +57,29 @@ class PemTest {
                 CertifiedKey.read(key, key));
     }
 
+    @ParameterizedTest(name = "U+{0}")
+    @CsvSource({"00A0, ' '", "202F, ' '", "200B,", "00AD,", "2013, -", "0415, E"})
+    @DisplayName("with an invisible or look-alike character at any place are read whole, or refused with its line:")
+    void oddCharacter(String hex, String resembles) throws IOException {
+        List<X509Certificate> both = List.of(NODE.certificate(), AUTHORITY.own().certificate());
+        Pem.write(certificate, both);
+        String plain = Files.readString(certificate);
+        for (int at = 0; at < plain.length(); at++) {
+            if (resembles == null || plain.startsWith(resembles, at)) {
+                String rest = plain.substring(resembles == null ? at : at + 1);
+                Files.writeString(
+                        certificate, plain.substring(0, at) + Character.toString(Integer.parseInt(hex, 16)) + rest);
+                long line = plain.substring(0, at + 1).lines().count();
+                try {
+                    assertEquals(both, Pem.certificates(certificate), "line " + line);
+                } catch (TlsFileException refused) {
+                    String message = refused.getMessage();
+                    assertTrue(message.matches(".*U\\+" + hex + ".* in line " + line + ",.*"), message);
+                }
+            }
+        }
+    }
+
     @Test
     @DisplayName("are refused by name if they are mixed up, foreign, cut off, binary, huge or missing")
     void refusals() throws IOException {
