@@ -2,6 +2,7 @@
 package io.quorate.cli;
 
 import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.NativeCode;
 import java.util.Arrays;
 import java.util.List;
 
@@ -14,6 +15,7 @@ public final class Main {
         // Log lines and stack traces quote users' text too.
         System.setErr(context.terminal().err());
         Logging.prepare(List.of(arguments), context.environment());
+        NativeCode.prepareForCommand(context);
         System.exit(run(context, arguments));
     }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.wire;
 
+import io.quorate.wire.jni.NativeLibrary;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
@@ -23,9 +24,9 @@ final class Codecs {
         try {
             return switch (compression) {
                 case GZIP -> new GzipCodec();
-                case SNAPPY -> new SnappyCodec();
+                case SNAPPY -> NativeLibrary.SNAPPY.load(() -> new SnappyCodec());
                 case LZ4 -> new Lz4Codec();
-                case ZSTD -> new ZstdCodec();
+                case ZSTD -> NativeLibrary.ZSTD.load(() -> new ZstdCodec());
                 case NONE -> throw new IllegalArgumentException("uncompressed records need no codec");
             };
         } catch (LinkageError failure) {
@@ -38,7 +39,7 @@ final class Codecs {
 
     private static String needsOf(Compression compression) {
         String directory = ", and a directory for its native code that is writable and not mounted noexec;"
-                + " if java.io.tmpdir is not such a directory, start Java with -D";
+                + " if java.io.tmpdir is not such a directory, set TMPDIR for the quorate command, or start Java with -D";
         return switch (compression) {
             case SNAPPY -> "the library org.xerial.snappy:snappy-java" + directory + "org.xerial.snappy.tempdir=DIR";
             case ZSTD -> "the library com.github.luben:zstd-jni" + directory + "ZstdTempFolder=DIR";

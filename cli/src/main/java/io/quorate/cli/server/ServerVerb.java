@@ -5,8 +5,11 @@ import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.Durations;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.base.NativeCode;
 import io.quorate.cli.base.Verb;
 import io.quorate.logstore.CorruptLogException;
+import io.quorate.logstore.DiskFullException;
+import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.config.ConfigException;
 import io.quorate.node.config.NodeConfig;
@@ -194,8 +197,12 @@ public final class ServerVerb extends Verb {
     }
 
     private QuorateServer start(NodeConfig config, CompletableFuture<Void> ended) {
+        NativeCode.prepareForNode(context, config.dataDirectory());
         try {
-            return QuorateServer.start(ServerOptions.of(config, ended::completeExceptionally));
+            return QuorateServer.start(ServerOptions.awaitAddresses(config, ended::completeExceptionally));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw CliException.failed("CANNOT_LISTEN", "the wait for the node's addresses was interrupted", "");
         } catch (ServerStartException e) {
             throw new CliException(
                     ExitCode.FAILED,
@@ -210,6 +217,16 @@ public final class ServerVerb extends Verb {
                     "CONFIG",
                     e.getMessage(),
                     "`quorate cert` creates certificates; docs/guides/tls.md says what a node needs of your own",
+                    e);
+        } catch (ShortageException e) {
+            // A shortage may pass, so a service manager should start the node again.
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "DATA_DIRECTORY",
+                    e.getMessage(),
+                    e instanceof DiskFullException
+                            ? "free or add space on the disk of data.dir; df -h shows its bytes, and df -i its inodes"
+                            : "raise the limit on open files: ulimit -n, or LimitNOFILE in a systemd unit",
                     e);
         } catch (StorageException e) {
             throw new CliException(

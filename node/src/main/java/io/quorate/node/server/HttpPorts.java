@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server;
 
-import static java.util.Objects.requireNonNullElse;
-
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
@@ -115,11 +113,7 @@ final class HttpPorts implements Backend {
         try {
             return OptionalInt.of(binding.open());
         } catch (IOException failure) {
-            throw new ServerStartException(
-                    "cannot listen on " + address.getHostString() + ":" + address.getPort() + " for " + section + ": "
-                            + requireNonNullElse(failure.getCause(), failure).getMessage()
-                            + "; stop the process that uses it or configure another " + section + ".listen",
-                    failure);
+            throw ServerStartException.cannotListen(address, section, section + ".listen", failure);
         }
     }
 

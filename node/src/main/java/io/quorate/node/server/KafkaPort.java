@@ -77,7 +77,7 @@ final class KafkaPort {
                 .bind(address)
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
-            throw Listeners.cannotListen(address, "Kafka's clients", bound.cause());
+            throw ServerStartException.cannotListen(address, "Kafka's clients", "kafka.listen", bound.cause());
         }
         this.socket = bound.channel();
     }

@@ -26,7 +26,6 @@ import io.quorate.node.protocol.rpc.forward.Relays;
 import io.quorate.node.protocol.rpc.guard.RequestGuard;
 import io.quorate.node.protocol.rpc.log.SearchGrpcService;
 import java.io.IOException;
-import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.stream.Stream;
@@ -103,7 +102,7 @@ final class Listeners {
         guard.addService(
                 access.forClients(ProtoReflectionServiceV1.newInstance().bindService()));
         guard.addService(access.forClients(alphaReflection().bindService()));
-        return open(server, address, "clients");
+        return open(server, address, "clients", "client.listen");
     }
 
     @SuppressWarnings("deprecation") // Many tools know only this older version of the service.
@@ -130,34 +129,14 @@ final class Listeners {
             ServerServiceDefinition checked = access.forPeers(service);
             guard.addService(ServerInterceptors.intercept(checked, accounting, self));
         }
-        return open(server, address, "peers");
+        return open(server, address, "peers", "peer.listen");
     }
 
-    private static Server open(NettyServerBuilder builder, InetSocketAddress address, String whom) {
+    private static Server open(NettyServerBuilder builder, InetSocketAddress address, String whom, String key) {
         try {
             return builder.build().start();
         } catch (IOException failure) {
-            throw cannotListen(address, whom, failure);
+            throw ServerStartException.cannotListen(address, whom, key, failure);
         }
-    }
-
-    static ServerStartException cannotListen(InetSocketAddress address, String whom, Throwable failure) {
-        String where = address.getHostString() + ":" + address.getPort();
-        String why = hasCause(failure, BindException.class)
-                ? "the port is in use or the address is not one of this machine"
-                : String.valueOf(failure.getMessage());
-        return new ServerStartException(
-                "cannot listen on " + where + " for " + whom + ": " + why
-                        + "; stop the process that uses it or configure another address",
-                failure);
-    }
-
-    private static boolean hasCause(Throwable failure, Class<? extends Throwable> type) {
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (type.isInstance(cause)) {
-                return true;
-            }
-        }
-        return false;
     }
 }

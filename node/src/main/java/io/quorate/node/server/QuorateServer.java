@@ -5,6 +5,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.grpc.BindableService;
 import io.grpc.Server;
+import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
+import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
 import io.quorate.logstore.io.NioDisk;
 import io.quorate.node.NodeRuntime;
 import io.quorate.node.NodeSettings;
@@ -28,8 +30,10 @@ import io.quorate.node.protocol.tls.NodeTls;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.node.server.metrics.NodeMetrics;
+import io.quorate.node.server.surroundings.MachineWatch;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
+import io.quorate.wire.jni.NativeLibrary;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
@@ -110,7 +114,8 @@ public final class QuorateServer implements AutoCloseable {
         this.settings = options.settings();
         NodeId self = settings.nodeId();
         String threads = "quorate-" + self + "-";
-        this.firstAdministrator = options.adminFile().map(AdminFile::read);
+        this.firstAdministrator = options.adminFile().map(file -> AdminFile.read(file, LOG::warn));
+        loadNativeCode(options.tls().isPresent());
         NodeTls tls = options.tls()
                 .map(config -> NodeTls.load(config, settings.clusterId(), self))
                 .orElse(NodeTls.OFF);
@@ -301,6 +306,7 @@ public final class QuorateServer implements AutoCloseable {
         clientGate.open();
         loop.execute(() -> health.watch(this::api));
         workers.background().execute(QuorateServer::prepare);
+        loop.execute(new MachineWatch(loop, workers.background(), runtime().warnings())::check);
         if (!settings.fileRoom().equals(FileRoom.UNLIMITED)) {
             LOG.info(
                     "node {} may have {} files open (ulimit -n): up to {} logs keep theirs open at a time",
@@ -316,6 +322,11 @@ public final class QuorateServer implements AutoCloseable {
                 peerPort(),
                 loop.transport(),
                 ioLoops.isPresent() ? " on " + options.ioLoops() + " I/O loops" : "");
+    }
+
+    /** Sockets and TLS fall back to Java code if theirs does not load, and say so in the log. */
+    private static void loadNativeCode(boolean withTls) {
+        NativeLibrary.NETTY.load(() -> List.of(Epoll.isAvailable(), withTls && OpenSsl.isAvailable()));
     }
 
     /** Loads and runs the code that the first change of leader needs. */

@@ -4,21 +4,21 @@ package io.quorate.node.server;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.config.AuthConfig;
 import io.quorate.node.config.EffectiveConfig;
-import io.quorate.node.config.HostPort;
 import io.quorate.node.config.NodeConfig;
 import io.quorate.node.config.ThreadsConfig;
 import io.quorate.node.config.TlsConfig;
 import io.quorate.node.protocol.http.exchange.HttpOptions;
+import io.quorate.node.server.surroundings.ListenAddresses;
 import io.quorate.raft.log.NodeId;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.Security;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * The options with which a server starts. In an address to listen on, port 0 means any free port.
@@ -139,15 +139,15 @@ public record ServerOptions(
         return new ServerOptions(
                 config.settings().with(OpenFiles.room()),
                 config.dataDirectory(),
-                resolve(config.clientListen()),
-                resolve(config.peerListen()),
-                config.metricsListen().map(ServerOptions::resolve),
+                ListenAddresses.resolve(config.clientListen()),
+                ListenAddresses.resolve(config.peerListen()),
+                config.metricsListen().map(ListenAddresses::resolve),
                 config.faultInjection(),
                 config.maxUnreadBytes(),
                 onFatal,
                 config.http()
                         .map(http -> new HttpOptions(
-                                resolve(http.listen()),
+                                ListenAddresses.resolve(http.listen()),
                                 http.allowedHosts(),
                                 http.allowedOrigins(),
                                 http.maxConnections(),
@@ -156,8 +156,14 @@ public record ServerOptions(
                 config.adminFile(),
                 config.maxConnections(),
                 config.auth(),
-                config.kafkaListen().map(ServerOptions::resolve),
+                config.kafkaListen().map(ListenAddresses::resolve),
                 config.configuration());
+    }
+
+    /** Like {@link #of}, but waits until each address to listen on is one of this machine. */
+    public static ServerOptions awaitAddresses(NodeConfig config, Consumer<Throwable> onFatal)
+            throws InterruptedException {
+        return ListenAddresses.await(config.nodeId(), () -> of(config, onFatal), ServerOptions::listeners);
     }
 
     /** Returns a copy that also serves HTTP. */
@@ -235,22 +241,23 @@ public record ServerOptions(
 
     /** Whether other machines may be able to reach any of the ports. */
     boolean listensBeyondLoopback() {
-        return Stream.of(
-                        Optional.of(clientListen),
-                        Optional.of(peerListen),
-                        metricsListen,
-                        kafkaListen,
-                        http.map(HttpOptions::listen))
-                .flatMap(Optional::stream)
+        return listeners().values().stream()
                 .anyMatch(address ->
                         address.isUnresolved() || !address.getAddress().isLoopbackAddress());
     }
 
-    private static InetSocketAddress anyPort(InetSocketAddress address) {
-        return new InetSocketAddress(address.getAddress(), 0);
+    /** The addresses to listen on, by the keys that set them. */
+    private Map<String, InetSocketAddress> listeners() {
+        Map<String, InetSocketAddress> byKey = new TreeMap<>();
+        byKey.put("client.listen", clientListen);
+        byKey.put("peer.listen", peerListen);
+        kafkaListen.ifPresent(address -> byKey.put("kafka.listen", address));
+        http.ifPresent(options -> byKey.put("http.listen", options.listen()));
+        metricsListen.ifPresent(address -> byKey.put("metrics.listen", address));
+        return byKey;
     }
 
-    private static InetSocketAddress resolve(HostPort address) {
-        return new InetSocketAddress(address.host(), address.port());
+    private static InetSocketAddress anyPort(InetSocketAddress address) {
+        return new InetSocketAddress(address.getAddress(), 0);
     }
 }

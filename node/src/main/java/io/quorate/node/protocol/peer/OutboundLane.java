@@ -13,6 +13,7 @@ import io.quorate.node.protocol.tls.HandshakeFailure;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
+import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -261,11 +262,28 @@ final class OutboundLane {
         @Override
         public void onClose(Status status, Metadata trailers) {
             assert loop.inEventLoop() : "only the deciding loop may use a lane";
+            if (status.getCause() instanceof UnknownHostException) {
+                waitsForName(String.valueOf(status.getDescription()));
+                return;
+            }
             String description = status.getDescription() == null ? "" : ": " + status.getDescription();
             Optional<String> tls = state == State.UP ? Optional.empty() : HandshakeFailure.describe(status.getCause());
             failed(
                     tls.orElse(status.getCode() + description),
                     tls.isPresent() || status.getCode() == Status.Code.FAILED_PRECONDITION);
+        }
+
+        /** Warns once, because the name may be wrong. It may also just be late, so the attempts are not slowed. */
+        private void waitsForName(String why) {
+            if (this == attempt && !why.equals(lastRefusal)) {
+                lastRefusal = why;
+                LOG.warn(
+                        "no {} stream to {}: {}; check DNS and cluster.nodes; this node tries again",
+                        method.getBareMethodName(),
+                        peer,
+                        why);
+            }
+            failed(why, false);
         }
 
         private void accepted(Hello hello) {

@@ -42,7 +42,11 @@ public final class Port extends ServerConnector {
         // Without an acceptor thread, Jetty resets connections beyond its limit instead of letting them wait.
         super(jetty, 1, 1, protocols(tls, onRefused));
         this.sockets = sockets;
-        setHost(address.getHostString());
+        // Jetty would look a name up again, and might get another address.
+        setHost(
+                address.isUnresolved()
+                        ? address.getHostString()
+                        : address.getAddress().getHostAddress());
         setPort(address.getPort());
         setAcceptQueueSize(BACKLOG);
         // Clients keeps the time limits. Jetty's own would start anew with every byte.
