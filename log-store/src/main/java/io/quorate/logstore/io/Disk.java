@@ -111,6 +111,14 @@ public interface Disk {
     long freeBytes(Path directory) throws IOException;
 
     /**
+     * Whether the file system of {@code directory} has free bytes, but too few inodes for new files. Java cannot count
+     * inodes, so this is false until the creation of a file has failed.
+     */
+    default boolean lacksInodes(Path directory) {
+        return false;
+    }
+
+    /**
      * Takes an exclusive lock, held until closed or until the process dies.
      *
      * @throws LockedException if the file is already locked

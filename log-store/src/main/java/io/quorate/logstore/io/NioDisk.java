@@ -20,6 +20,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 /**
@@ -39,6 +40,12 @@ public final class NioDisk implements Disk {
      */
     private static final List<String> WITH_BIRTH = List.of("ext4", "xfs", "btrfs", "zfs", "f2fs", "overlay");
 
+    /** Enough for a new log. With fewer, a shortage would seem to end whenever a failed change removes its files. */
+    private static final int SPARE_INODES = 16;
+
+    /** True from a creation that found no room until {@link #lacksInodes} finds inodes. */
+    private final AtomicBoolean creationFailed = new AtomicBoolean();
+
     /** Looks the option up by name, because newer compilers warn about its class and cannot be told not to. */
     private static OpenOption findDirect() {
         try {
@@ -52,7 +59,16 @@ public final class NioDisk implements Disk {
 
     @Override
     public DiskFile create(Path path) throws IOException {
-        return NioDiskCause.naming(path, () -> open(path, StandardOpenOption.CREATE_NEW));
+        return naming(path, () -> open(path, StandardOpenOption.CREATE_NEW));
+    }
+
+    private <T> T naming(Path path, NioDiskCause.Operation<T> change) throws IOException {
+        try {
+            return NioDiskCause.naming(path, change);
+        } catch (NoSpaceException full) {
+            creationFailed.set(true);
+            throw full;
+        }
     }
 
     @Override
@@ -125,7 +141,7 @@ public final class NioDisk implements Disk {
         boolean isThere = isDirectory(absolute);
         if (!isThere) {
             try {
-                NioDiskCause.naming(absolute, () -> Files.createDirectory(absolute));
+                naming(absolute, () -> Files.createDirectory(absolute));
             } catch (FileAlreadyExistsException e) {
                 // Another thread may have created it since the check.
                 if (!isDirectory(absolute)) {
@@ -146,8 +162,7 @@ public final class NioDisk implements Disk {
 
     @Override
     public void rename(Path from, Path to) throws IOException {
-        NioDiskCause.naming(
-                to, () -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING));
+        naming(to, () -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING));
     }
 
     @Override
@@ -213,6 +228,16 @@ public final class NioDisk implements Disk {
         // Avoid FileStore if possible: it reads the mount table, which needs a free file handle.
         long usable = directory.toFile().getUsableSpace();
         return usable > 0 ? usable : Files.getFileStore(directory).getUsableSpace();
+    }
+
+    @Override
+    public boolean lacksInodes(Path directory) {
+        boolean lacks = creationFailed.getAndSet(false)
+                && NioDiskCause.lacksInodesBeside(directory.resolve("inodes"), SPARE_INODES);
+        if (lacks) {
+            creationFailed.set(true);
+        }
+        return lacks;
     }
 
     @Override

@@ -32,6 +32,9 @@ final class NioDiskCause {
     /** The extra space that a write may need for file system metadata. */
     private static final int MARGIN_BYTES = 64 << 10;
 
+    /** With less, an empty file may fail for lack of a block for its directory or for a table of inodes. */
+    private static final int ENOUGH_FOR_NAMES_BYTES = 4 << 20;
+
     private static final String PROBE_SUFFIX = ".room" + DurableFile.TEMPORARY_SUFFIX;
 
     private NioDiskCause() {}
@@ -98,7 +101,8 @@ final class NioDiskCause {
                     throw e;
                 }
                 if (!hasRoomFor(ByteBuffer.allocate(MARGIN_BYTES), path)) {
-                    throw new NoSpaceException(e.getMessage(), e);
+                    String inodes = lacksInodesBeside(path, 1) ? " (there are free bytes, but no free inode)" : "";
+                    throw new NoSpaceException(e.getMessage() + inodes, e);
                 }
                 if (attempt == ATTEMPTS) {
                     throw e;
@@ -188,6 +192,24 @@ final class NioDiskCause {
         } catch (IOException e) {
             // A file system that has become read-only, as after a disk fault, is not full either.
             return refusesWrites(path.resolveSibling("."));
+        }
+    }
+
+    /** Whether this many empty files cannot be created beside {@code path}, although there are free bytes. */
+    static boolean lacksInodesBeside(Path path, int files) {
+        return path.resolveSibling(".").toFile().getUsableSpace() >= ENOUGH_FOR_NAMES_BYTES
+                && refusesFiles(path.resolveSibling(path.getFileName() + PROBE_SUFFIX), files);
+    }
+
+    /** Each probe loses its name at once, and keeps its inode while it is open. */
+    private static boolean refusesFiles(Path probe, int files) {
+        try (FileChannel held = FileChannel.open(
+                probe, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE)) {
+            return held.isOpen() && files > 1 && refusesFiles(probe, files - 1);
+        } catch (FileSystemException e) {
+            return !hasSpecificType(e) && canOpen(ANY_FILE) && !refusesWrites(probe.resolveSibling("."));
+        } catch (IOException e) {
+            return false;
         }
     }
 

@@ -72,6 +72,7 @@ public final class QuorateServer implements AutoCloseable {
     private final ServerOptions options;
     private final SecureRandom random = new SecureRandom();
     private final Prng prng = new Prng(random.nextLong());
+    private final NioDisk disk = new NioDisk();
     private final NettyEventLoop loop;
     private final Optional<IoLoops> ioLoops;
     private final NetworkThread network;
@@ -306,7 +307,12 @@ public final class QuorateServer implements AutoCloseable {
         clientGate.open();
         loop.execute(() -> health.watch(this::api));
         workers.background().execute(QuorateServer::prepare);
-        loop.execute(new MachineWatch(loop, workers.background(), runtime().warnings())::check);
+        loop.execute(new MachineWatch(
+                loop,
+                workers.background(),
+                disk,
+                options.dataDirectory(),
+                runtime().warnings())::check);
         if (!settings.fileRoom().equals(FileRoom.UNLIMITED)) {
             LOG.info(
                     "node {} may have {} files open (ulimit -n): up to {} logs keep theirs open at a time",
@@ -343,7 +349,7 @@ public final class QuorateServer implements AutoCloseable {
                 settings,
                 wrap.apply(new NodeRuntime.Seams(
                         loop,
-                        new NioDisk(),
+                        disk,
                         options.dataDirectory(),
                         workers.flush(),
                         workers.reading(),

@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>The space below the critical watermark is reserved for votes, the registry, trims, and records that leaders have
- * already accepted. The level improves only well above its watermark, so that it does not flap.
+ * already accepted. The level improves only well above its watermark, so that it does not flap. A disk without a
+ * free inode is FULL, however many bytes it has.
  *
  * <p>The background thread measures the free space at intervals, and after large writes. Event loop only.
  */
@@ -34,6 +35,8 @@ public final class DiskSpace {
     private static final Logger LOG = LoggerFactory.getLogger(DiskSpace.class);
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final long UNKNOWN = -1;
+
+    private record Measurement(long freeBytes, boolean lacksInodes) {}
 
     /** Gets each change of the level. Called on the event loop. */
     public interface Listener {
@@ -61,6 +64,7 @@ public final class DiskSpace {
     private long queuedBytesBeforeMeasuring;
 
     private long freeBytes = UNKNOWN;
+    private boolean lacksInodes;
     private SpaceLevel level = SpaceLevel.PLENTY;
 
     public DiskSpace(
@@ -105,6 +109,11 @@ public final class DiskSpace {
     /** Whether appends must be refused. */
     public boolean isFull() {
         return level == SpaceLevel.FULL;
+    }
+
+    /** Whether the disk is full because it has no inode for a new file. */
+    public boolean lacksInodes() {
+        return lacksInodes;
     }
 
     /** Whether the disk is too full even for records that a leader has already accepted. */
@@ -177,12 +186,14 @@ public final class DiskSpace {
         }
         measuring = true;
         queuedBytesBeforeMeasuring = queuedBytes;
-        loop.offload(background, this::readFreeBytes, this::onMeasured, this::onMeasurementFailed);
+        loop.offload(background, this::read, this::onMeasured, this::onMeasurementFailed);
     }
 
-    private long readFreeBytes() {
+    private Measurement read() {
         try {
-            return disk.freeBytes(directory);
+            // Without the regular checks, nothing would notice the end of a lack of inodes.
+            return new Measurement(
+                    disk.freeBytes(directory), limits.criticalFreeBytes() > 0 && disk.lacksInodes(directory));
         } catch (IOException e) {
             throw StorageException.of(directory, "cannot tell how much space is left", e);
         }
@@ -195,10 +206,11 @@ public final class DiskSpace {
         measure();
     }
 
-    private void onMeasured(long free) {
+    private void onMeasured(Measurement measured) {
         measuring = false;
         lastMeasurementFailed = false;
-        freeBytes = free;
+        freeBytes = measured.freeBytes();
+        lacksInodes = measured.lacksInodes();
         queuedBytes -= queuedBytesBeforeMeasuring;
         queuedBytesBeforeMeasuring = 0;
         become(levelAt(freeBytes()));
@@ -225,7 +237,7 @@ public final class DiskSpace {
 
     private SpaceLevel levelAt(long free) {
         long critical = limits.criticalFreeBytes();
-        if (free < critical || isFull() && free - critical < critical / 4) {
+        if (lacksInodes || free < critical || isFull() && free - critical < critical / 4) {
             return SpaceLevel.FULL;
         }
         long low = limits.lowFreeBytes();
@@ -236,6 +248,10 @@ public final class DiskSpace {
     }
 
     private void logLevel() {
+        if (isFull() && (lacksInodes || freeBytes == 0)) {
+            LOG.error("{}: the disk has no room for a write: appends are refused until there is more", self);
+            return;
+        }
         switch (level) {
             case FULL ->
                 LOG.error(

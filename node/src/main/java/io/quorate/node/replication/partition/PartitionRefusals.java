@@ -29,6 +29,8 @@ public final class PartitionRefusals {
 
     private static final long SHORTAGE_RETRY_MILLIS = 1_000;
 
+    private static final String NO_INODE = "this node has no free inode on its disk";
+
     private PartitionRefusals() {}
 
     public static Refusal unknownTopic(String topic) {
@@ -239,7 +241,8 @@ public final class PartitionRefusals {
                         Reason.DISK_FULL,
                         "too few disks have room for appends to " + group.label() + ": the disks of nodes " + nodes
                                 + " are full; free or add space there (appends need "
-                                + own.requiredBytes() + " free bytes); reads still work")
+                                + own.requiredBytes() + " free bytes, and free inodes)"
+                                + (own.lacksInodes() ? "; " + NO_INODE : "") + "; reads still work")
                 .with("full_nodes", nodes)
                 .with("free_bytes", own.freeBytes())
                 .with("required_bytes", own.requiredBytes())
@@ -249,8 +252,10 @@ public final class PartitionRefusals {
     public static Refusal diskFull(DiskSpace own) {
         return Refusal.of(
                         Reason.DISK_FULL,
-                        "this node has " + own.freeBytes() + " bytes left on its disk and needs " + own.requiredBytes()
-                                + " for more partitions; free or add space")
+                        own.lacksInodes()
+                                ? NO_INODE + " for more partitions; delete files there or enlarge the file system"
+                                : "this node has " + own.freeBytes() + " bytes left on its disk and needs "
+                                        + own.requiredBytes() + " for more partitions; free or add space")
                 .with("free_bytes", own.freeBytes())
                 .with("required_bytes", own.requiredBytes())
                 .retryAfter(own.checkIntervalMillis());

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server.surroundings;
 
+import io.quorate.logstore.io.Disk;
 import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.wire.jni.NativeLibrary;
@@ -16,12 +17,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Warns while the node can open no further file, or has no directory for the native code of its codecs. The node
- * survives both, but its clients would wait or fail while it looks healthy.
+ * Warns while the node can open no further file, has no inode, or has no directory for the native code of its codecs.
+ * The node survives each, but its clients would wait or fail while it looks healthy.
  */
 public final class MachineWatch {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final String FILES = "machine.files";
+    private static final String INODES = "machine.inodes";
     private static final String NATIVE_CODE = "machine.native";
 
     /** It can be opened while a descriptor is free, and never waits for a disk. */
@@ -29,14 +31,21 @@ public final class MachineWatch {
 
     private final EventLoop loop;
     private final Executor background;
+    private final Disk disk;
+    private final Path dataDirectory;
     private final NodeWarnings warnings;
 
-    /** True at the start and while the warning stands. The check creates a file, so a sound node does not repeat it. */
-    private final AtomicBoolean nativeCodeIsDue = new AtomicBoolean(true);
+    /** True while the checks that may block are queued or run. A hung disk must not fill the queue. */
+    private final AtomicBoolean checking = new AtomicBoolean();
 
-    public MachineWatch(EventLoop loop, Executor background, NodeWarnings warnings) {
+    /** True at the start and while the warning stands. The check creates a file, so a sound node does not repeat it. */
+    private volatile boolean nativeCodeIsDue = true;
+
+    public MachineWatch(EventLoop loop, Executor background, Disk disk, Path dataDirectory, NodeWarnings warnings) {
         this.loop = loop;
         this.background = background;
+        this.disk = disk;
+        this.dataDirectory = dataDirectory;
         this.warnings = warnings;
     }
 
@@ -44,8 +53,8 @@ public final class MachineWatch {
     public void check() {
         checkFiles();
         try {
-            if (nativeCodeIsDue.getAndSet(false)) {
-                background.execute(this::checkNativeCode);
+            if (checking.compareAndSet(false, true)) {
+                background.execute(this::checkDirectories);
             }
             loop.schedule(INTERVAL_NANOS, this::check);
         } catch (RejectedExecutionException ignored) {
@@ -67,6 +76,21 @@ public final class MachineWatch {
         }
     }
 
+    private void checkDirectories() {
+        if (disk.lacksInodes(dataDirectory)) {
+            warnings.raise(
+                    INODES,
+                    "the disk of data.dir has free bytes, but no free inode for new files, so it is as good as full;"
+                            + " delete files there or enlarge the file system; df -i shows its inodes");
+        } else {
+            warnings.clear(INODES);
+        }
+        if (nativeCodeIsDue) {
+            checkNativeCode();
+        }
+        checking.set(false);
+    }
+
     private void checkNativeCode() {
         Optional<String> problem = NativeLibrary.ZSTD.problem().or(NativeLibrary.SNAPPY::problem);
         problem.ifPresentOrElse(
@@ -76,6 +100,6 @@ public final class MachineWatch {
                                 + why + "; make one of them writable and mount it without noexec, or name another"
                                 + " in TMPDIR"),
                 () -> warnings.clear(NATIVE_CODE));
-        nativeCodeIsDue.set(problem.isPresent());
+        nativeCodeIsDue = problem.isPresent();
     }
 }
