@@ -70,7 +70,7 @@ final class LoopDisk implements AutoCloseable {
     }
 
     /** Runs a command. Returns its output if it fails, and an empty text otherwise. */
-    private static String trouble(String... command) {
+    static String trouble(String... command) {
         try {
             Process process =
                     new ProcessBuilder(command).redirectErrorStream(true).start();
