@@ -3,6 +3,7 @@ package io.quorate.node.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,11 +12,15 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.Payload;
+import io.quorate.raft.message.AppendRequest;
+import io.quorate.raft.message.Message;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -172,6 +177,27 @@ class RestoreOrderTest {
 
         assertEquals(List.of(), local.entries);
         assertNotNull(local.refusal);
+    }
+
+    @Test
+    @DisplayName("keeps its log and fails visibly if no break explains the other history")
+    void withoutBreak() {
+        cluster.topic("t");
+        append("early", 3);
+        VirtualNode leader = cluster.leader(T0);
+        VirtualNode follower = cluster.follower(T0);
+        cluster.await("the follower to commit", () -> hasApplied(follower, 3));
+        long generation = VirtualCluster.marks(leader, T0).generation() + 1;
+
+        Message other = new AppendRequest(generation, new EntryId(generation, 2), List.of(), 0);
+        cluster.network().inject(leader.id(), follower.id(), new PeerMessage.ForGroup(1, other));
+        cluster.run(2_000);
+
+        ClusterView.GroupView view = follower.api().view().localGroups().get(0);
+        assertEquals(ClusterView.ReplicaRole.FAILED, view.role());
+        assertTrue(view.failure().contains("another history"), view.failure());
+        assertInstanceOf(Result.Refused.class, VirtualCluster.localTail(follower, T0));
+        assertEquals(List.of(), follower.disk().list(SET_ASIDE));
     }
 
     @Test
