@@ -4,6 +4,7 @@ package io.quorate.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.wire.text.FileKind;
+import io.quorate.wire.text.OddCharacter;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Optional;
@@ -86,8 +87,12 @@ public final class Credentials {
 
     private static String bearer(String token) {
         if (!TOKEN.matcher(bounded(token).strip()).matches()) {
+            String odd = OddCharacter.in(token).stream()
+                    .findFirst()
+                    .map(first -> ", such as " + first.name())
+                    .orElse("");
             throw new IllegalArgumentException(
-                    "the token is empty, or has characters that no token has; copy it whole, from qrt_ on");
+                    "the token is empty, or has characters that no token has" + odd + "; copy it whole, from qrt_ on");
         }
         return "Bearer " + token.strip();
     }

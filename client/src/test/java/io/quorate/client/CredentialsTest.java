@@ -56,6 +56,7 @@ class CredentialsTest {
             Path file = Files.writeString(directory.resolve("secret"), problem.getKey(), StandardCharsets.ISO_8859_1);
             refused(problem.getValue(), () -> Credentials.tokenFile(file));
         }
+        refused("U+200B (zero width space)", () -> Credentials.token("planted\u200b"));
         refused("does not exist", () -> Credentials.tokenFile(directory.resolve("planted")));
         refused("has a colon", () -> Credentials.password("alice:planted", "x"));
     }

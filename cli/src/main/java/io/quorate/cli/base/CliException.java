@@ -150,7 +150,8 @@ public final class CliException extends RuntimeException {
             case "PERMISSION_DENIED" -> "quorate security status shows your user, quorate acl list its rights";
             case "QUOTA_EXCEEDED" -> "try again slower; quorate quota list shows the limits";
             case "OVERLOADED" -> "try again, or slower";
-            case "DISK_FULL" -> "quorate cluster status shows which disks are full; appends resume when there is room";
+            case "DISK_FULL" ->
+                "quorate cluster status shows which disks are full or have no free inode; appends resume when there is room";
             case "INTERNAL" -> "the server's log has the details";
             default -> "";
         };
