@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.live.QuorateProcess.Outcome;
 import io.quorate.wire.Compression;
@@ -160,6 +161,9 @@ final class SurroundingsTrials {
 
     /** The limit of the running node falls below the files that it has open, and rises again. */
     static String descriptorsRunOut(LoneNode node) throws Exception {
+        assumeTrue(
+                ShippedLauncher.distribution().isPresent() || System.getProperty("live.quorate") != null,
+                "the node must run from jars, as released: from directories, each new class takes a descriptor");
         node.under("prlimit", "--nofile=1024").start().awaitReady().succeeds("topic", "create", TOPIC);
         node.succeeds("append", TOPIC, lines(node, 1));
         assertEquals("", LoopDisk.trouble("prlimit", "--pid", node.pid(), "--nofile=3:"));
