@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
-import {bytesOf, hexDump, indentJson, textOf} from '../src/main/resources/io/quorate/console/core/content.js';
+import {base64Of, bytesOf, hexDump, indentJson, textOf} from '../src/main/resources/io/quorate/console/core/content.js';
 import {advance} from '../src/main/resources/io/quorate/console/core/tail.js';
 
 const indented = (text, cut = false) => indentJson(text, cut)?.map(token => token.text).join('');
@@ -10,6 +10,12 @@ test('indented JSON keeps each number, escape and repeated name as it was writte
     indented(String.raw`{"id":9007199254740993,"id":[1.10,-0,1E400,{}],"s":"\u0041\", {"}`),
     ['{', '  "id": 9007199254740993,', '  "id": [', '    1.10,', '    -0,', '    1E400,', '    {}', '  ],', String.raw`  "s": "\u0041\", {"`, '}'].join('\n'),
   );
+});
+
+test('typed bytes become base64, in each form in which they are shown', () => {
+  assert.deepEqual(['00 ff 1a', '0x00FF1A', 'hex:00ff1a'].map(text => base64Of(text, 'hex')), ['AP8a', 'AP8a', 'AP8a']);
+  assert.deepEqual(['base64:A+g=', 'A+g'].map(text => base64Of(text, 'base64')), ['A+g=', 'A+g=']);
+  assert.deepEqual([base64Of('0ff', 'hex'), base64Of('xy', 'hex'), base64Of('a!', 'base64')], [undefined, undefined, undefined]);
 });
 
 test('JSON that is cut anywhere is indented and loses no character', () => {

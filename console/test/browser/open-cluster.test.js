@@ -233,6 +233,32 @@ describe('markup stays text', () => {
   });
 });
 
+describe('records that were moved from another cluster are found', () => {
+  const stamped = (year, more) => ({value: `of ${year}`, timestampMs: String(Date.UTC(year, 5)), ...more});
+
+  before(() => createTopic(cluster, 'moved', [stamped(2001, {keyBase64: 'AAAD6A=='}), stamped(2003), stamped(2005)]));
+
+  inBrowser('by their timestamp, and by a binary key', async page => {
+    await open(page, 'records', {topic: 'moved', from: 'time'});
+    await page.getByLabel('From', {exact: true}).fill('2002-01-01T00:00');
+    await page.locator('select[name=by]').selectOption('Timestamp');
+    await press(page, 'Search');
+    await see(page, '2 of 3 records');
+    await page.getByRole('columnheader', {name: 'Timestamp'}).waitFor();
+
+    await open(page, 'records', {topic: 'moved'});
+    await page.getByLabel('Key is').fill('00 00 03 e8');
+    await page.getByLabel('Key format').selectOption('Hex');
+    await press(page, 'Search');
+    await see(page, '1 found');
+    await see(page, 'of 2001');
+
+    await page.getByLabel('Key is').fill('00 0');
+    await press(page, 'Search');
+    await see(page, 'The key is not hex');
+  });
+});
+
 describe('numbers of 64 bits stay exact', () => {
   const value = '{"id":9007199254740993,"most":18446744073709551615}';
   const timestampMs = '9007199254740993';

@@ -20,6 +20,24 @@ export function bytesOf(text, base64) {
   return all;
 }
 
+/**
+ * Typed bytes in the base64 that the node takes. Returns undefined if the text does not have the form.
+ *
+ * @param {string} text may begin with the name of its form, as the command line prints it
+ * @param {'hex' | 'base64'} form
+ */
+export function base64Of(text, form) {
+  const digits = text.replace(/\s/g, '').replace(form === 'hex' ? /^(hex:?|0x)/i : /^base64:/, '');
+  if (form === 'hex') {
+    return /^([0-9a-f]{2})+$/i.test(digits) ? btoa(digits.replace(/../g, pair => String.fromCharCode(parseInt(pair, 16)))) : undefined;
+  }
+  try {
+    return btoa(atob(digits)) || undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** The first bytes in hex, such as `00 ff 1a`. @param {string} base64 @param {number} most */
 export const hexPrefix = (base64, most) => hex(bytesOf('', base64.slice(0, 4 * Math.ceil(most / 3))).subarray(0, most));
 

@@ -1,6 +1,6 @@
 // The records of a topic: pages in both directions, a search, and a tail.
 import {curl, quorate} from '../core/commands.js';
-import {hexPrefix} from '../core/content.js';
+import {base64Of, hexPrefix} from '../core/content.js';
 import {bytes, count, moment, plural, sentence} from '../core/format.js';
 import {html, nothing, verbatim} from '../core/html.js';
 import {isPaused, latest, load, query, refresh} from '../core/query.js';
@@ -22,6 +22,15 @@ const FIRST_PAGE = {cursor: '', back: '', record: ''};
 
 /** @type {[string, string][]} */
 const STARTS = [['end', 'Newest'], ['start', 'Oldest'], ['offset', 'Offset'], ['time', 'Time'], ['tail', 'Tail']];
+
+/** @type {[string, string][]} */
+const TIMES = [['', 'Append time'], ['timestamp', 'Timestamp']];
+
+/** @type {[string, string][]} */
+const KEY_FORMS = [['', 'Text'], ['hex', 'Hex'], ['base64', 'Base64']];
+
+/** Whether the time that the records begin with is the one from their producers. */
+const isByTimestamp = () => param('from') === 'time' && param('by') === 'timestamp';
 
 /** @typedef {RequestOf<typeof SEARCH>} Search */
 
@@ -61,11 +70,14 @@ function topicChoice() {
 /** @param {Api['Topic']} topic */
 function recordList(topic) {
   const from = STARTS.find(([each]) => each === param('from'))?.[0] ?? 'end';
+  const keyForm = /** @type {const} */ (['hex', 'base64']).find(each => param('key') && each === param('keyForm'));
+  const keyBase64 = keyForm && base64Of(param('key'), keyForm);
   /** @type {Search} */
   const search = {
     topic: topic.name,
     partitions: param('partition') ? [Number(param('partition'))] : undefined,
-    key: param('key') || undefined,
+    key: keyForm ? undefined : param('key') || undefined,
+    keyBase64,
     contains: param('value') || undefined,
     header: param('header') ? [param('header')] : undefined,
     maxValueBytes: LIST_VALUE_BYTES,
@@ -75,14 +87,21 @@ function recordList(topic) {
   return html`
     ${searchForm(topic, from)}
     ${search.consistency ? html`<p class="stale">${icon('warn')}<span>A replica answers by itself, so the newest records may be missing. <a href=${linkWith({local: ''})}>Ask the majority</a></span></p>` : nothing}
-    ${from === 'tail' ? tail(topic, search) : page(search, from)}`;
+    ${keyForm && !keyBase64 ? badKey(keyForm) : from === 'tail' ? tail(topic, search) : page(search, from)}`;
 }
+
+/** @param {'hex' | 'base64'} form */
+const badKey = form => empty(`The key is not ${form}`, form === 'hex' ? 'Write two digits for each byte, such as 00 ff 1a.' : 'Write it as in AP8a, or choose another key format.');
 
 /** @param {Api['Topic']} topic @param {string} from */
 function searchForm(topic, from) {
   const field = (/** @type {string} */ name, /** @type {string} */ label, {type = 'text', pattern = '.*', placeholder = '', start = param(name)} = {}) => html`
     <label class="field by-${name}"><span>${label}</span><input name=${name} type=${type} step=${type === 'text' ? nothing : 1} pattern=${pattern} placeholder=${placeholder}
       spellcheck="false" autocomplete="off" autocapitalize="off" .defaultValue=${verbatim(start)} /></label>`;
+  const select = (/** @type {string} */ name, /** @type {string} */ label, /** @type {[string, string][]} */ all) => html`
+    <label class="field choice"><span>${label}</span><select name=${name}>
+      ${all.map(([value, word]) => html`<option value=${value} ?selected=${value === param(name)}>${word}</option>`)}
+    </select></label>`;
   const onSubmit = (/** @type {Event & {target: HTMLFormElement}} */ event) => {
     event.preventDefault();
     const {time, ...given} = Object.fromEntries([...new FormData(event.target)].map(([name, text]) => [name, String(text)]));
@@ -95,11 +114,12 @@ function searchForm(topic, from) {
   const last = topic.partitions.length - 1;
   return html`
     <form id="search-records" role="search" aria-label="Records" @submit=${onSubmit}>
-      <div class="field"><span>Begin with</span>${choices('Begin with', 'from', STARTS, {...FIRST_PAGE, offset: '', time: ''})}</div>
+      <div class="field"><span>Begin with</span>${choices('Begin with', 'from', STARTS, {...FIRST_PAGE, offset: '', time: '', by: ''})}</div>
       ${from === 'offset' ? field('offset', 'Offset', {pattern: '\\d+', placeholder: '0'}) : nothing}
-      ${from === 'time' ? field('time', 'Appended from', {type: 'datetime-local', start: localTime(param('time'))}) : nothing}
+      ${from === 'time' ? html`${field('time', 'From', {type: 'datetime-local', start: localTime(param('time'))})}${select('by', 'By', TIMES)}` : nothing}
       ${last > 0 || param('partition') ? field('partition', 'Partition', {pattern: '\\d+', placeholder: `0 to ${last}`}) : nothing}
       ${field('key', 'Key is')}
+      ${select('keyForm', 'Key format', KEY_FORMS)}
       ${field('value', 'Value contains')}
       ${field('header', 'Header', {placeholder: 'name=value'})}
       <button>${icon('search')}Search</button>
@@ -116,7 +136,10 @@ function localTime(ms) {
 }
 
 /** @param {Search} search */
-const isFiltered = ({key, contains, header}) => (key ?? contains ?? header) !== undefined;
+const isFiltered = ({key, keyBase64, contains, header}) => (key ?? keyBase64 ?? contains ?? header) !== undefined;
+
+/** The key as the command line takes it. @param {Search} search */
+const typedKey = ({key, keyBase64}) => (keyBase64 ? `base64:${keyBase64}` : key);
 
 /** @param {Search} search @param {string} from */
 function page(search, from) {
@@ -129,7 +152,7 @@ function page(search, from) {
     backwards: newestFirst !== back,
     cursor: param('cursor') || undefined,
     offset: (from === 'offset' && param('offset')) || undefined,
-    appendTimeMs: (from === 'time' && param('time')) || undefined,
+    [isByTimestamp() ? 'timestampMs' : 'appendTimeMs']: (from === 'time' && param('time')) || undefined,
   };
   const key = JSON.stringify(request);
   const source = load(key, async signal => ({key, ...(await searchRecords(request, {signal}))}), {everyMs: Infinity, slot: `records ${search.topic}`});
@@ -191,7 +214,7 @@ function tail(topic, search) {
     </div>
     ${gaps(partitions)}
     ${rows.length > 0 ? recordTable(rows) : empty('Waiting for records', isFiltered(search) ? 'Those that match will appear here.' : 'They will appear here as they are committed.')}
-    ${commands(search.contains === undefined && quorate('tail', [place(search)], {last: FIRST_ROWS, key: search.key, header: search.header, freshness: freshness(search)}))}`);
+    ${commands(search.contains === undefined && quorate('tail', [place(search)], {last: FIRST_ROWS, key: typedKey(search), header: search.header, freshness: freshness(search)}))}`);
 }
 
 /** @param {import('../core/api.js').Refusal} error */
@@ -230,9 +253,10 @@ const freshness = search => search.consistency && 'local';
 
 /** The command line has neither cursors nor a search in values. @param {Search} request */
 function readCommand(request) {
-  const {key, header, contains, cursor, backwards, offset, appendTimeMs, limit} = request;
-  const range = backwards ? {last: limit} : {from: offset ?? (appendTimeMs && new Date(Number(appendTimeMs)).toJSON()) ?? undefined, limit};
-  return (contains ?? cursor) === undefined && quorate('read', [place(request)], {...range, key, header, freshness: freshness(request), output: 'wide'});
+  const {header, contains, cursor, backwards, offset, appendTimeMs, timestampMs, limit} = request;
+  const time = timestampMs ?? appendTimeMs;
+  const range = backwards ? {last: limit} : {from: offset ?? (time && new Date(Number(time)).toJSON()) ?? undefined, by: timestampMs && 'timestamp', limit};
+  return (contains ?? cursor) === undefined && quorate('read', [place(request)], {...range, key: typedKey(request), header, freshness: freshness(request), output: 'wide'});
 }
 
 /** @param {(string | false)[]} all */
@@ -253,6 +277,9 @@ function valueCell(record) {
   const content = value === null || value === '' ? html`<span class="muted">${value === null ? 'no value' : 'empty'}</span>` : line(value, valueBase64);
   return html`<div class="line">${content}${valueSizeBytes ? tag(bytes(valueSizeBytes)) : nothing}</div>`;
 }
+
+/** @param {Api['TopicRecord']} record */
+const timestampCell = ({timestampMs}) => (timestampMs === '0' ? none : html`<span class="muted nowrap">${moment(timestampMs, {millis: true})}</span>`);
 
 /** A tail draws a thousand rows several times a second, and most of them are as they were. @type {WeakMap<Api['TopicRecord'], Record<'time' | 'key' | 'value', View>>} */
 const drawn = new WeakMap();
@@ -280,7 +307,7 @@ function recordTable(rows) {
     selected: record => id(record) === opened,
     columns: [
       {title: 'Partition@offset', cell: record => html`<a href="${here}&record=${id(record)}"><span class="muted">${record.partition}@</span>${record.offset}</a>`},
-      {title: 'Appended', cell: record => cells(record).time},
+      isByTimestamp() ? {title: 'Timestamp', cell: timestampCell} : {title: 'Appended', cell: record => cells(record).time},
       {title: 'Key', cell: record => cells(record).key},
       {title: 'Value', kind: 'wide', cell: record => cells(record).value},
       {title: 'Generation', kind: 'number', cell: record => record.generation},

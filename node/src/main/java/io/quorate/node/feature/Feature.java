@@ -113,6 +113,9 @@ public enum Feature {
     /** A node reports on itself to its peers. They ask each node whose release knows this feature, before it is on. */
     NODE_REPORTS(2),
 
+    /** A search may begin at a timestamp. A node passes it on to leaders, and an older one would ignore the field. */
+    SEARCH_BY_TIMESTAMP(3),
+
     /**
      * A coordinator asks the leader of a partition for its breaks, and moves the offsets of groups back. It asks each
      * node whose release knows this feature, before it is on: after a recovery, the nodes that are gone hold the level.

@@ -240,6 +240,36 @@ class SearchTest {
     }
 
     @Test
+    @DisplayName("starts at the first record with a timestamp, in the partitions of other nodes too")
+    void timestamps() {
+        create("moved");
+        List<List<Integer>> stamps = List.of(List.of(10, 30, 15), List.of(11, 19), List.of(20, 31));
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            append("moved", partition, stamps.get(partition).stream()
+                    .map(millis -> PlainRecord.newBuilder().setTimestampMs(millis).build())
+                    .toList());
+        }
+        Await.until("the feature level that has this search", () -> {
+            try {
+                return search(in("moved").setTimestampMs(0)).getComplete();
+            } catch (StatusRuntimeException refused) {
+                assertTrue(refused.getMessage().contains("FEATURE_NOT_ENABLED"), refused::getMessage);
+                return false;
+            }
+        });
+
+        assertEquals(List.of(15L, 20L, 30L, 31L), timestampsOf(in("moved").setTimestampMs(20)));
+        assertEquals(List.of(10L, 11L, 19L), timestampsOf(in("moved").setTimestampMs(20).setBackwards(true)));
+    }
+
+    private static List<Long> timestampsOf(SearchRequest.Builder request) {
+        return search(request).getRecordsList().stream()
+                .map(TopicRecord::getTimestampMs)
+                .sorted()
+                .toList();
+    }
+
+    @Test
     @DisplayName("cuts a long value between characters and gives its size, and keeps a page small")
     void largeValues() {
         create("large");

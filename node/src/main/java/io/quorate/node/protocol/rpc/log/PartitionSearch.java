@@ -5,6 +5,7 @@ import com.google.common.collect.Lists;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
@@ -112,6 +113,14 @@ final class PartitionSearch implements PartitionRead.Outlet, Decoder {
                             ReadConsistency.LOCAL,
                             result -> result.ifOkOrElse(
                                     found -> begin(marks, Math.min(found.offset(), end)), this::onRefused));
+        } else if (request.hasTimestampMs()) {
+            grant.node()
+                    .findRecord(
+                            partition,
+                            new RecordSearch(OptionalLong.of(request.getTimestampMs()), false),
+                            result -> result.ifOkOrElse(
+                                    found -> begin(marks, Math.min(found.map(RecordSearch.Match::offset).orElse(end), end)),
+                                    this::onRefused));
         } else if (request.hasOffset()) {
             begin(marks, Math.min(request.getOffset(), end));
         } else {

@@ -24,6 +24,7 @@ record Query(
     static Query of(SearchRequest request) throws InvalidRequestException {
         Requests.number("offset", request.getOffset());
         Requests.number("append_time_ms", request.getAppendTimeMs());
+        Requests.number("timestamp_ms", request.getTimestampMs());
         return new Query(
                 request,
                 new RecordFilter(request),
