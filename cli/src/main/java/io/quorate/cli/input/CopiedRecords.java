@@ -114,10 +114,10 @@ final class CopiedRecords implements RecordSource {
         private LogRecord.Header header() {
             String name = string(values.containsKey("name") ? "name" : "key");
             byte[] value = bytes("value");
-            if (name == null || value == null) {
+            if (name == null || (value == null && !values.containsKey("value"))) {
                 throw bad("has a header without a name or a value");
             }
-            return new LogRecord.Header(new String(object.bytesOf(name), UTF_8), value);
+            return new LogRecord.Header(new String(object.bytesOf(name), UTF_8), value == null ? EMPTY : value);
         }
 
         InputRecord record() {

@@ -63,6 +63,12 @@ class KafkaExportsTest {
         assertTrue(reading.warnings().get(0).contains("tombstone"), reading::toString);
     }
 
+    @Test
+    @DisplayName("makes an empty header of one that the HTTP API shows without a value")
+    void headerWithoutValue() {
+        assertEquals(List.of("-1 null 'a' [h='']"), shown(read("{'value':'a','headers':[{'name':'h','value':null}]}")));
+    }
+
     static Stream<Arguments> lossy() {
         return Stream.of(
                 arguments("{'topic':'t','value':'\\ufffd'," + RPK, "kcat -J, which keeps their bytes"),

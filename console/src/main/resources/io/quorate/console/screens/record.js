@@ -108,7 +108,7 @@ function details(topic, record, content) {
   const lacking = (/** @type {string} */ word) => html`<span class="muted">${word}</span>`;
   const headerList = html`
     <ul>
-      ${headers.slice(0, SHOWN_HEADERS).map(header => html`<li><span class="muted">${short(header.name, undefined)} =</span> ${short(header.value, header.valueBase64)}</li>`)}
+      ${headers.slice(0, SHOWN_HEADERS).map(header => html`<li><span class="muted">${short(header.name, undefined)} =</span> ${header.value === null ? lacking('no value') : short(header.value, header.valueBase64)}</li>`)}
       ${headers.length > SHOWN_HEADERS ? html`<li class="note">and ${count(headers.length - SHOWN_HEADERS)} more</li>` : nothing}
     </ul>`;
   return html`

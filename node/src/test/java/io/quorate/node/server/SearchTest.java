@@ -245,9 +245,14 @@ class SearchTest {
         create("moved");
         List<List<Integer>> stamps = List.of(List.of(10, 30, 15), List.of(11, 19), List.of(20, 31));
         for (int partition = 0; partition < PARTITIONS; partition++) {
-            append("moved", partition, stamps.get(partition).stream()
-                    .map(millis -> PlainRecord.newBuilder().setTimestampMs(millis).build())
-                    .toList());
+            append(
+                    "moved",
+                    partition,
+                    stamps.get(partition).stream()
+                            .map(millis -> PlainRecord.newBuilder()
+                                    .setTimestampMs(millis)
+                                    .build())
+                            .toList());
         }
         Await.until("the feature level that has this search", () -> {
             try {
@@ -259,7 +264,9 @@ class SearchTest {
         });
 
         assertEquals(List.of(15L, 20L, 30L, 31L), timestampsOf(in("moved").setTimestampMs(20)));
-        assertEquals(List.of(10L, 11L, 19L), timestampsOf(in("moved").setTimestampMs(20).setBackwards(true)));
+        assertEquals(
+                List.of(10L, 11L, 19L),
+                timestampsOf(in("moved").setTimestampMs(20).setBackwards(true)));
     }
 
     private static List<Long> timestampsOf(SearchRequest.Builder request) {

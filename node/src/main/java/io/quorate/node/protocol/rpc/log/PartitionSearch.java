@@ -119,7 +119,12 @@ final class PartitionSearch implements PartitionRead.Outlet, Decoder {
                             partition,
                             new RecordSearch(OptionalLong.of(request.getTimestampMs()), false),
                             result -> result.ifOkOrElse(
-                                    found -> begin(marks, Math.min(found.map(RecordSearch.Match::offset).orElse(end), end)),
+                                    found -> begin(
+                                            marks,
+                                            Math.min(
+                                                    found.map(RecordSearch.Match::offset)
+                                                            .orElse(end),
+                                                    end)),
                                     this::onRefused));
         } else if (request.hasOffset()) {
             begin(marks, Math.min(request.getOffset(), end));
