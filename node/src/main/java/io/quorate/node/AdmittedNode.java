@@ -26,6 +26,7 @@ import io.quorate.node.cluster.leaders.Leaders;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.Peers;
+import io.quorate.node.cluster.recovery.MissingLogs;
 import io.quorate.node.cluster.report.CaughtUpCheck;
 import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.cluster.report.TroubleSurvey;
@@ -121,6 +122,7 @@ final class AdmittedNode {
     private final Scrubber scrubber;
     private final Questions questions;
     private final ConsumerGroups groups;
+    private final MissingLogs missingLogs;
     private final RequestRouter router;
     private final SecurityDuties duties;
     private final Sources sources;
@@ -293,6 +295,7 @@ final class AdmittedNode {
                 catalog,
                 questions,
                 new KnownBreaks(loop, questions, leaders, peers, life));
+        missingLogs = new MissingLogs(life, replicas, warnings);
         balancer = new LeaderBalancer(
                 self,
                 loop,
@@ -443,6 +446,9 @@ final class AdmittedNode {
         timers.repeat(Job.HOUSEKEEPING, settings.housekeepingMillis(), () -> {
             all.housekeep();
             groups.housekeep();
+            if (earlier.isRegistryCurrent()) {
+                missingLogs.check(registry());
+            }
         });
         timers.repeat(Job.MOVES, MOVES_EVERY_MILLIS, this::advanceMoves);
         renewal.start();

@@ -119,6 +119,13 @@ public final class DirectoryAdvice {
                         + " records, where " + DUMP + " prints them";
     }
 
+    /** For partitions with one replica, of which a restored cluster has no log. */
+    public static String inNoBackup(List<String> partitions) {
+        return "no node has the log of " + names(partitions) + ", as happens if its only replica moves between the"
+                + " copies of a backup: restore another backup, or save the records from an earlier directory with " + DUMP
+                + "; to go on without them, `quorate recover --help` shows how to start the partition empty";
+    }
+
     private static String names(List<String> partitions) {
         int shown = Math.min(partitions.size(), NAMES_SHOWN);
         return String.join(", ", partitions.subList(0, shown))

@@ -11,12 +11,15 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.recovery.Plan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A node that was restored from a backup")
 class BackupTest {
@@ -290,5 +293,54 @@ class BackupTest {
 
         cluster.awaitReady();
         assertEquals(3, readable());
+    }
+
+    @ParameterizedTest(name = "the newest copy starts first: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("names a partition whose only replica has moved between two copies, and a cure that works")
+    void movedBetweenCopies(boolean isNewestFirst) {
+        VirtualRecovery operator = new VirtualRecovery(cluster);
+        cluster.create("single", 1, 1, 0).value();
+        TopicPartition single = new TopicPartition("single", 0);
+        moveSingleTo(3);
+        VirtualCluster.Append lost = cluster.append(single, VirtualCluster.plain("in no copy"));
+        List<SimulatedDisk> backups = new ArrayList<>();
+        for (int node : List.of(1, 2, 3)) {
+            if (node == 3) {
+                moveSingleTo(1);
+            }
+            stop(node);
+            backups.add(cluster.node(node).backup());
+            operator.startAll();
+        }
+        operator.stopAll();
+        for (VirtualNode node : cluster.all()) {
+            node.restore(backups.get(node.id().value() - 1));
+            node.adopt();
+        }
+        cluster.node(isNewestFirst ? 3 : 1).start();
+        cluster.node(2).start();
+        cluster.run(3_000);
+
+        operator.startAll();
+
+        cluster.await("a warning", () -> warnings().contains("no node has the log of single/0"));
+        assertTrue(warnings().contains("`quorate recover --help`"), this::warnings);
+        operator.stopAll();
+        Plan plan = operator.planFrom(1, 2, 3);
+        assertTrue(plan.describe().contains("single/0: no copy; it starts empty"), plan.describe()::toString);
+        operator.recover(plan, 1, 2, 3);
+        ReusedOffsetsTest.assertToldApart(cluster, single, lost);
+        assertFalse(warnings().contains("single/0"), this::warnings);
+    }
+
+    private void moveSingleTo(int node) {
+        cluster.run(1_000);
+        cluster.change(new ClusterChange.MovePartition("single", 0, List.of(node))).value();
+        cluster.run(5_000);
+    }
+
+    private String warnings() {
+        return cluster.running().stream().map(node -> node.api().view().warnings()).toList().toString();
     }
 }

@@ -535,6 +535,12 @@ public final class LocalReplicas {
         return Optional.ofNullable(slots.get(groupId)).flatMap(ReplicaSlot::replica);
     }
 
+    /** Whether the registry wants a replica here whose tenure has ended, so that it has no log. */
+    public boolean isOver(long groupId) {
+        ReplicaSlot slot = slots.get(groupId);
+        return slot != null && slot.state instanceof HostingState.Over;
+    }
+
     /** Delivers a repair message. Returns false if the replica is not open. */
     public boolean stepRepair(long groupId, NodeId from, PeerMessage.Repair message) {
         Optional<Replica> replica = replica(groupId);

@@ -6,10 +6,16 @@ import io.quorate.node.api.Breaks;
 import io.quorate.node.api.GenerationEnd;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.replica.Replica;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.TermStarts;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongPredicate;
 
 /**
@@ -27,6 +33,12 @@ import java.util.function.LongPredicate;
  * comparisons, and the guessed generations of an accepted loss mislead nobody.
  */
 final class History {
+    /**
+     * The first record that is kept stands in for a trimmed break, which may lie far before it. A consumer may have
+     * committed that record at once, and its coordinator's clock may be behind by this much.
+     */
+    private static final long SKEW_MILLIS = 5_000;
+
     private final Executor readExecutor;
     private final PartitionReplica partition;
     private final Replica replica;
@@ -149,7 +161,7 @@ final class History {
     private void endWhile(LongPredicate isEarly, Consumer<Result<End>> answer) {
         TermStarts terms = replica.core().terms();
         long applied = replica.appliedIndex();
-        long before = Math.max(terms.before().index(), partition.keepFromIndex() - 1);
+        long before = lastTrimmedIndex();
         long index = applied;
         while (index > before && !isEarly.test(terms.termAt(index))) {
             index = Math.max(before, terms.firstIndexOfTermAt(index) - 1);
@@ -164,17 +176,60 @@ final class History {
         } else if (inMemory.isPresent()) {
             answer.accept(new Result.Ok<>(new End(term, inMemory.getAsLong(), false)));
         } else {
-            replica.access()
-                    .offload(
-                            readExecutor,
-                            log -> baseOffset(log, next),
-                            offset -> answer.accept(new Result.Ok<>(new End(term, offset, false))),
-                            fault -> {
-                                answer.accept(
-                                        new Result.Refused<>(PartitionRefusals.ofReadFault(partition.name(), fault)));
-                                replica.health().onReadFailed(fault);
-                            });
+            read(log -> new End(term, baseOffset(log, next), false), answer);
         }
+    }
+
+    /** Finds all breaks that the applied log shows. */
+    void findBreaks(Consumer<Result<Breaks.Found>> answer) {
+        TermStarts terms = replica.core().terms();
+        long applied = replica.appliedIndex();
+        long trimmed = lastTrimmedIndex();
+        // By the index after each break: its generation.
+        Map<Long, Long> starts = new TreeMap<>();
+        if (Breaks.lieBetween(0, terms.termAt(trimmed))) {
+            starts.put(trimmed + 1, 0L);
+        }
+        for (long index = applied; index > trimmed; ) {
+            long term = terms.termAt(index);
+            index = Math.max(trimmed, terms.firstIndexOfTermAt(index) - 1);
+            if (Breaks.lieBetween(terms.termAt(index), term)) {
+                starts.put(index + 1, term);
+            }
+        }
+        long end = partition.machine().nextOffset();
+        long nowMillis = replica.context().time().millis();
+        long generation = replica.core().term();
+        long groupId = partition.name().groupId();
+        read(
+                log -> new Breaks.Found(groupId, generation, starts.entrySet().stream()
+                        .map(start -> place(log, start.getValue(), start.getKey(), applied)
+                                .orElse(new Breaks.Place(start.getValue(), end, nowMillis)))
+                        .toList()),
+                answer);
+    }
+
+    /** Empty if no record follows. Runs on the read thread. Only the entries of elections and trims come before one. */
+    private static Optional<Breaks.Place> place(LogStore log, long generation, long fromIndex, long toIndex) {
+        for (long index = fromIndex; index <= toIndex; index++) {
+            LogEntry entry = log.read(index, index, 0).get(0);
+            if (entry.type() == EntryType.RECORDS) {
+                long sinceMillis = entry.timestampMillis() - (generation == 0 ? SKEW_MILLIS : 0);
+                return Optional.of(new Breaks.Place(generation, entry.baseOffset(), sinceMillis));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private long lastTrimmedIndex() {
+        return Math.max(replica.core().terms().before().index(), partition.keepFromIndex() - 1);
+    }
+
+    private <T> void read(Function<LogStore, T> work, Consumer<Result<T>> answer) {
+        replica.access().offload(readExecutor, work, found -> answer.accept(new Result.Ok<>(found)), fault -> {
+            answer.accept(new Result.Refused<>(PartitionRefusals.ofReadFault(partition.name(), fault)));
+            replica.health().onReadFailed(fault);
+        });
     }
 
     /** Runs on the read thread. That thread also deletes segments, so the entry cannot vanish before it is read. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.GenerationEnd;
@@ -124,6 +125,14 @@ final class PartitionReads {
         begin(
                 demand(Freshness.of(ReadConsistency.LEADER), NO_OFFSET, 0),
                 () -> history.endOf(generation, answer),
+                refusal -> answer.accept(new Result.Refused<>(refusal)));
+    }
+
+    /** No majority confirms the leader, so an idle partition stays idle. The answer has the leader's generation. */
+    void findBreaks(Consumer<Result<Breaks.Found>> answer) {
+        begin(
+                demand(Freshness.of(ReadConsistency.UNCONFIRMED_LEADER), NO_OFFSET, 0),
+                () -> history.findBreaks(answer),
                 refusal -> answer.accept(new Result.Refused<>(refusal)));
     }
 

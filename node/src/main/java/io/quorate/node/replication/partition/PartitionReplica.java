@@ -3,6 +3,7 @@ package io.quorate.node.replication.partition;
 
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.AppendTrace;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.Freshness;
@@ -324,6 +325,11 @@ public final class PartitionReplica implements ReplicaListener {
 
     public void findGenerationEnd(long generation, Consumer<Result<GenerationEnd>> answer) {
         reads.findGenerationEnd(generation, answer);
+    }
+
+    /** See {@link PartitionReads#findBreaks}. */
+    public void findBreaks(Consumer<Result<Breaks.Found>> answer) {
+        reads.findBreaks(answer);
     }
 
     /** See {@link PartitionReads#read}. */

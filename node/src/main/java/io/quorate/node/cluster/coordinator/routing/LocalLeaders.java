@@ -26,7 +26,6 @@ import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.hosting.LocalReplicas;
-import io.quorate.node.replication.partition.BreakSearch;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.raft.Membership;
@@ -145,7 +144,7 @@ final class LocalLeaders {
         Gather.<Long, Result<Breaks.Found>>all(
                 partitions,
                 (groupId, done) -> partitionReplica(groupId)
-                        .orRefuse(done, found -> found.run(partition -> BreakSearch.run(partition, done))),
+                        .orRefuse(done, found -> found.run(partition -> partition.findBreaks(done))),
                 all -> {
                     List<Breaks.Found> served = new ArrayList<>();
                     all.forEach(result -> result.ifOkOrElse(served::add, leftOut -> {}));

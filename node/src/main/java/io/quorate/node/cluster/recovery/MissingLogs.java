@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.recovery;
+
+import io.quorate.node.api.DirectoryAdvice;
+import io.quorate.node.api.NodeWarnings;
+import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.cluster.metadata.TopicState.PartitionState;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.hosting.HostedReplica;
+import io.quorate.node.replication.hosting.LocalReplicas;
+import io.quorate.node.seam.Life;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Warns of partitions whose only replica is in no copy of a restored backup. The copies are from different times:
+ *
+ * <ol>
+ *   <li>Node 1 is copied.
+ *   <li>The replica moves from node 3 to node 1, and node 3 deletes its log.
+ *   <li>Node 3 is copied.
+ * </ol>
+ *
+ * <p>A newer registry then names node 1, whose log is empty. An older one names node 3, whose tenure is over. Neither
+ * ever elects a leader. Event loop only.
+ */
+public final class MissingLogs {
+    private static final String WARNING = "missing-logs";
+
+    private final Supplier<Life> life;
+    private final LocalReplicas replicas;
+    private final NodeWarnings warnings;
+
+    public MissingLogs(Supplier<Life> life, LocalReplicas replicas, NodeWarnings warnings) {
+        this.life = life;
+        this.replicas = replicas;
+        this.warnings = warnings;
+    }
+
+    /** @param registry a current one; while it is replayed, tenures are over without a fault */
+    public void check(MetadataStateMachine registry) {
+        if (life.get().generation() == 0) {
+            // The cluster was never restored.
+            return;
+        }
+        List<String> missing = replicas.groupIds().stream()
+                .filter(groupId -> registry.partition(groupId)
+                        .filter(this::isMissing)
+                        .isPresent())
+                .flatMap(groupId -> registry.nameOf(groupId).stream())
+                .map(GroupName::label)
+                .toList();
+        if (missing.isEmpty()) {
+            warnings.clear(WARNING);
+        } else {
+            warnings.raise(WARNING, DirectoryAdvice.inNoBackup(missing));
+        }
+    }
+
+    /** A move is settled only when the new member has the log. */
+    private boolean isMissing(PartitionState partition) {
+        return partition.holders().size() == 1
+                && partition.isSettled()
+                && (replicas.isOver(partition.groupId())
+                        || partition.placement() > 0
+                                && replicas.hosted(partition.groupId())
+                                        .map(HostedReplica::replica)
+                                        .filter(replica -> replica.isRunning() && replica.core().lastIndex() == 0)
+                                        .isPresent());
+    }
+}
