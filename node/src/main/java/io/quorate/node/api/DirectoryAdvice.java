@@ -122,7 +122,8 @@ public final class DirectoryAdvice {
     /** For partitions with one replica, of which a restored cluster has no log. */
     public static String inNoBackup(List<String> partitions) {
         return "no node has the log of " + names(partitions) + ", as happens if its only replica moves between the"
-                + " copies of a backup: restore another backup, or save the records from an earlier directory with " + DUMP
+                + " copies of a backup: restore another backup, or save the records from an earlier directory with "
+                + DUMP
                 + "; to go on without them, `quorate recover --help` shows how to start the partition empty";
     }
 

@@ -336,11 +336,15 @@ class BackupTest {
 
     private void moveSingleTo(int node) {
         cluster.run(1_000);
-        cluster.change(new ClusterChange.MovePartition("single", 0, List.of(node))).value();
+        cluster.change(new ClusterChange.MovePartition("single", 0, List.of(node)))
+                .value();
         cluster.run(5_000);
     }
 
     private String warnings() {
-        return cluster.running().stream().map(node -> node.api().view().warnings()).toList().toString();
+        return cluster.running().stream()
+                .map(node -> node.api().view().warnings())
+                .toList()
+                .toString();
     }
 }

@@ -44,9 +44,8 @@ public final class MissingLogs {
             return;
         }
         List<String> missing = replicas.groupIds().stream()
-                .filter(groupId -> registry.partition(groupId)
-                        .filter(this::isMissing)
-                        .isPresent())
+                .filter(groupId ->
+                        registry.partition(groupId).filter(this::isMissing).isPresent())
                 .flatMap(groupId -> registry.nameOf(groupId).stream())
                 .map(GroupName::label)
                 .toList();
@@ -65,7 +64,8 @@ public final class MissingLogs {
                         || partition.placement() > 0
                                 && replicas.hosted(partition.groupId())
                                         .map(HostedReplica::replica)
-                                        .filter(replica -> replica.isRunning() && replica.core().lastIndex() == 0)
+                                        .filter(replica -> replica.isRunning()
+                                                && replica.core().lastIndex() == 0)
                                         .isPresent());
     }
 }

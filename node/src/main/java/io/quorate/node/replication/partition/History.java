@@ -202,10 +202,13 @@ final class History {
         long generation = replica.core().term();
         long groupId = partition.name().groupId();
         read(
-                log -> new Breaks.Found(groupId, generation, starts.entrySet().stream()
-                        .map(start -> place(log, start.getValue(), start.getKey(), applied)
-                                .orElse(new Breaks.Place(start.getValue(), end, nowMillis)))
-                        .toList()),
+                log -> new Breaks.Found(
+                        groupId,
+                        generation,
+                        starts.entrySet().stream()
+                                .map(start -> place(log, start.getValue(), start.getKey(), applied)
+                                        .orElse(new Breaks.Place(start.getValue(), end, nowMillis)))
+                                .toList()),
                 answer);
     }
 
