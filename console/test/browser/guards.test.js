@@ -127,6 +127,20 @@ describe('the retention of a topic', () => {
     await see(table(page, 'Settings'), '14d');
   });
 
+  inBrowser('is refused without a unit if Enter follows the last key before the next frame', async page => {
+    const open = await begin(page, 'topics/% > Change', await fixture(''));
+
+    await open.dialog.getByLabel('Keep records for').evaluate(field => {
+      field.value = '30';
+      field.dispatchEvent(new Event('input'));
+      field.form.requestSubmit();
+    });
+
+    await page.evaluate(() => fetch('../v1/whoami'));
+    assert.deepEqual(open.changes, []);
+    await see(open.dialog, '30 has no unit');
+  });
+
   inBrowser('is priced anew after an edit, and can be changed although the records cannot be counted', async page => {
     const name = await fixture('');
     const open = await begin(page, 'topics/% > Change > Keep records for=30d', name);

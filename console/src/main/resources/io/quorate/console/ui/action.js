@@ -203,20 +203,29 @@ export function dismissAction() {
   open = undefined;
 }
 
-/** @param {Open} own */
-function form(own) {
+/** What the present values allow. @param {Open} own */
+function stateOf(own) {
   const {action} = own;
   const value = valuesOf(own);
   const lack = lacks(action.rightFor?.(value));
   const valid = !action.fields?.some(({name, check}) => check?.(value(name)));
-  const danger = action.destroys?.(value) ?? action.danger;
   // The price comes first. Only then is the name asked for, and the command offered.
   const early = lacksPreview(own);
   const confirm = early || isHarmless(own) ? undefined : action.confirm;
   const ready = valid && (confirm === undefined || value('confirm') === confirm) && !lack && !own.sending && own.result === undefined;
+  return {lack, valid, early, confirm, ready};
+}
+
+/** @param {Open} own */
+function form(own) {
+  const {action} = own;
+  const value = valuesOf(own);
+  const {lack, valid, early, confirm, ready} = stateOf(own);
+  const danger = action.destroys?.(value) ?? action.danger;
   const onSubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
-    if (ready) {
+    // A field may have changed since the last frame was drawn.
+    if (stateOf(own).ready) {
       void submit(own);
     }
   };
