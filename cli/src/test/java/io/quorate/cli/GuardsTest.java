@@ -38,7 +38,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +51,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tries the guards of the verbs in {@code guards.txt}, against three nodes in this process. */
 @DisplayName("A verb that can destroy something")
 @Timeout(300)
+@TestMethodOrder(OrderAnnotation.class)
 class GuardsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String QUESTION = "Go on?";
@@ -254,6 +258,25 @@ class GuardsTest {
                 ExitCode.OK,
                 run(cli().typed(""), "topic alter % --retention 8d", name).exitCode());
         assertSays(QUESTION, run(cli().typed(""), "topic alter % --retention 7d", name));
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE) // It stops a node.
+    @DisplayName("says that a partition without a leader was not counted, asks, and still lets a script delete it")
+    void silentPartition() {
+        int holder = client.admin().createTopic("broken", 3, 1).partitions().stream()
+                .map(partition -> partition.replicas().get(0))
+                .filter(node -> node != 1)
+                .findFirst()
+                .orElseThrow();
+        servers.remove(holder - 1).close();
+        String[] delete = {"topic", "delete", "broken", "--timeout", "20s"};
+
+        Ran declined = cli().typed("n\n").run(delete);
+
+        assertSays("it may be many more", declined);
+        assertSays(QUESTION, declined);
+        assertEquals(ExitCode.OK, cli().run(delete).exitCode());
     }
 
     private static Stream<Row> guardedBy(String guard) {
