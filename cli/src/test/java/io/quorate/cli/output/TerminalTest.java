@@ -35,9 +35,12 @@ class TerminalTest {
         ProcessBuilder terminal = new ProcessBuilder("script", "-qec", line, "/dev/null").redirectErrorStream(true);
         terminal.environment()
                 .putAll(Map.of(
-                        "SHELL", "/bin/sh",
-                        "CLASSPATH", System.getProperty("java.class.path"),
-                        "COMMAND", Path.of(System.getProperty("java.home"), "bin", "java")
+                        "SHELL",
+                        "/bin/sh",
+                        "CLASSPATH",
+                        System.getProperty("java.class.path"),
+                        "COMMAND",
+                        Path.of(System.getProperty("java.home"), "bin", "java")
                                 + " -Dquorate.stdin.tty=true -Dquorate.stdout.tty=true -Dquorate.stderr.tty=true "
                                 + TerminalTest.class.getName()));
 
