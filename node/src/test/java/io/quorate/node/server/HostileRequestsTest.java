@@ -184,27 +184,30 @@ class HostileRequestsTest {
 
     @ParameterizedTest(name = "{0} has room for {1} of 4 MiB")
     @CsvSource({"APPEND, 16, 8", "LANES, 16, 14", "PEERS, 8, 14"})
-    @DisplayName("ends the oldest calls when messages that lack their last byte fill the memory")
+    @DisplayName("ends an older call when messages that lack their last byte fill the memory")
     void neverFinished(Door door, int room, String statusCode) throws Exception {
-        assertOldestEnds(door, RawConnection.message(false, 4 * MIB, new byte[4 * MIB - 1]), room, statusCode);
+        assertOneEnds(door, RawConnection.message(false, 4 * MIB, new byte[4 * MIB - 1]), room, statusCode);
     }
 
     @Test
-    @DisplayName("ends the oldest calls when whole requests whose clients never close their side fill the memory")
+    @DisplayName("ends an older call when whole requests whose clients never close their side fill the memory")
     void neverClosed() throws Exception {
-        assertOldestEnds(Door.APPEND, RawConnection.message(false, 4 * MIB, new byte[4 * MIB]), 16, "8");
+        assertOneEnds(Door.APPEND, RawConnection.message(false, 4 * MIB, new byte[4 * MIB]), 16, "8");
     }
 
-    private void assertOldestEnds(Door door, byte[] body, int room, String statusCode) throws Exception {
+    private void assertOneEnds(Door door, byte[] body, int room, String statusCode) throws Exception {
         try (RawConnection connection = door.connect()) {
             var calls = IntStream.rangeClosed(0, room)
                     .mapToObj(i -> connection.call(door.path, Map.of(), body, false))
                     .toList();
 
-            Map<String, String> oldest = calls.get(0).get();
+            Map<String, String> ended = calls.stream()
+                    .reduce((one, other) -> one.applyToEither(other, first -> first))
+                    .orElseThrow()
+                    .get();
 
-            assertEquals(statusCode, oldest.get("grpc-status"), oldest.toString());
-            assertTrue(oldest.get("grpc-message").contains("unfinished requests"), oldest.toString());
+            assertEquals(statusCode, ended.get("grpc-status"), ended.toString());
+            assertTrue(ended.get("grpc-message").contains("unfinished requests"), ended.toString());
             othersAreServed();
             assertFalse(calls.get(room).isDone());
         }

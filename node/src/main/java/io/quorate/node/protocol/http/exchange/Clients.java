@@ -18,6 +18,9 @@ public final class Clients {
     /** A client may keep memory for this long, even if other clients need it. */
     static final Duration GRACE = Duration.ofSeconds(2);
 
+    /** A client that has sent this much more is busy and not slow, so its grace period starts again. */
+    private static final int PROGRESS_BYTES = 64 << 10;
+
     /** Heap of one parsed message, apart from its bytes. */
     private static final int OBJECT_BYTES = 160;
 
@@ -121,7 +124,7 @@ public final class Clients {
             if (counted > heldBytes && (dropped || !makeRoom(counted - heldBytes, this))) {
                 return false;
             }
-            if (heldBytes == 0) {
+            if (heldBytes == 0 || counted / PROGRESS_BYTES > heldBytes / PROGRESS_BYTES) {
                 holdsSinceNanos = loop.clock().nanoTime();
             }
             usedBytes += counted - heldBytes;

@@ -168,6 +168,8 @@ public final class Exchange {
         if (ended || writing || response.isCommitted()) {
             client.drop();
         } else {
+            // At once, or all other uploads of this turn would be refused too.
+            client.hold(0);
             problem.describe(response);
             finish(problem.toLine());
         }

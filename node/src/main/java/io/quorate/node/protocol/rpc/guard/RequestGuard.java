@@ -58,7 +58,7 @@ public final class RequestGuard {
 
     /** Add the server's interceptors first. A later one would run before the guard, on the socket's loop. */
     public RequestGuard(NettyServerBuilder server, NetworkThread network, Clock clock, long maxUnfinishedBytes) {
-        this.server = server.addStreamTracerFactory(new UnfinishedRequests(maxUnfinishedBytes))
+        this.server = server.addStreamTracerFactory(new UnfinishedRequests(maxUnfinishedBytes, clock))
                 .intercept(new Entrance());
         this.network = network;
         this.inflation = new Inflation(clock);

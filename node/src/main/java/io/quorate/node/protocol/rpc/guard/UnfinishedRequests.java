@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.guard;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
@@ -9,9 +11,11 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.protocol.rpc.ClientStream;
+import io.quorate.node.seam.Clock;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -19,12 +23,21 @@ import java.util.function.Consumer;
  * until the rest comes, which may be never. It keeps the request of a unary call until the client closes its side. And it
  * keeps a whole flow-control window for each stream whose service asks for no more messages.
  *
- * <p>Above the limit, the calls that have been silent for the longest time are ended. So stalled clients cannot keep
- * others out. All loops of a port share the limit, under the lock of this object.
+ * <p>Above the limit, a call that has stalled is ended, so that it cannot keep others out. If none has, the newest one is.
+ * Busy clients send in turns, and would otherwise end each other for ever. All loops of a port share the limit, under the
+ * lock of this object.
  */
 final class UnfinishedRequests extends ServerStreamTracer.Factory {
     private static final Context.Key<Upload> UPLOAD = Context.key("upload");
     private static final long RETRY_MILLIS = 1_000;
+
+    /** A request has stalled after this much silence, or when it has taken this long in all. */
+    private static final long MAX_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** A client that sends less is still silent. */
+    private static final int PROGRESS_BYTES = 8 << 10;
 
     /** The flag and the length in front of each gRPC message. */
     static final int PREFIX_BYTES = 5;
@@ -41,14 +54,17 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
     private static final int MAX_BYTES_WHILE_SHARING = 4 << 20;
 
     private final long limitBytes;
+    private final Clock clock;
 
-    /** The uploads that hold bytes, in the order of their last progress. */
+    /** The uploads that hold bytes, the one with the oldest request first. */
     private final Set<Upload> holders = new LinkedHashSet<>();
 
     private long usedBytes;
+    private long receivedBytes;
 
-    UnfinishedRequests(long limitBytes) {
+    UnfinishedRequests(long limitBytes, Clock clock) {
         this.limitBytes = limitBytes;
+        this.clock = clock;
     }
 
     /** The upload of the current call. */
@@ -73,16 +89,40 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
         if (usedBytes <= limitBytes || holders.size() <= 1) {
             return Optional.empty();
         }
-        Upload stalest = holders.iterator().next();
+        Upload loser = loser();
         Refusal refusal = Refusal.of(
                         Reason.OVERLOADED,
                         "unfinished requests take " + usedBytes + " bytes on this node, and the limit is "
                                 + limitBytes
-                                + "; this one has been silent for the longest time, so send it again in one go")
+                                + "; send this one again, without a pause and with fewer at once")
                 .retryAfter(RETRY_MILLIS);
-        stalest.evicted = true;
-        stalest.close();
-        return Optional.of(() -> stalest.end.accept(refusal));
+        loser.evicted = true;
+        loser.close();
+        return Optional.of(() -> loser.end.accept(refusal));
+    }
+
+    /**
+     * A call also counts as stalled once others have sent a quarter of the limit, so that a quick client need not wait for
+     * the clock. In a large crowd that may be a single round of turns, so it spares the older half of the memory.
+     */
+    private Upload loser() {
+        long now = clock.nanoTime();
+        long olderBytes = 0;
+        Upload stalest = null;
+        Upload newest = null;
+        for (Upload holder : holders) {
+            newest = holder;
+            olderBytes += holder.heldBytes;
+            boolean hasStalled = now - holder.progressNanos >= MAX_SILENCE_NANOS
+                    || now - holder.sinceNanos >= MAX_AGE_NANOS
+                    || (olderBytes > limitBytes / 2 && receivedBytes - holder.receivedAtProgress >= limitBytes / 4);
+            boolean leavesNoRoom = holder.heldBytes > limitBytes / 2;
+            if ((hasStalled || leavesNoRoom)
+                    && (stalest == null || holder.receivedAtProgress < stalest.receivedAtProgress)) {
+                stalest = holder;
+            }
+        }
+        return requireNonNull(stalest == null ? newest : stalest);
     }
 
     /** The bytes that one call has received and that have not been parsed yet. */
@@ -105,6 +145,14 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
 
         private long heldBytes;
 
+        /** When the oldest of these bytes began to wait, and when the last ones came. */
+        private long sinceNanos;
+
+        private long progressNanos;
+
+        /** The bytes that the port had received by then. */
+        private long receivedAtProgress;
+
         /** The part of the next message that gRPC has taken from the frames. */
         private long messageBytes;
 
@@ -121,6 +169,7 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
                     return false;
                 }
                 waitingBytes += bytes;
+                receivedBytes += bytes;
                 hold(heldBytes + bytes + FRAME_OVERHEAD_BYTES);
                 return bytes < MIN_SHARED_FRAME_BYTES || usedBytes > MAX_BYTES_WHILE_SHARING;
             }
@@ -139,7 +188,10 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
             messageBytes = 0;
             synchronized (UnfinishedRequests.this) {
                 long left = closed ? 0 : Math.max(0, waitingBytes - PREFIX_BYTES - released);
-                hold(left == 0 ? 0 : heldBytes * left / waitingBytes);
+                long leftHeld = left == 0 ? 0 : heldBytes * left / waitingBytes;
+                // The next request of a stream is a new one.
+                hold(0);
+                hold(leftHeld);
                 waitingBytes = left;
             }
             return released;
@@ -160,12 +212,18 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
         }
 
         private void hold(long bytes) {
+            if (bytes == 0) {
+                holders.remove(this);
+            } else if (heldBytes == 0 || bytes / PROGRESS_BYTES > heldBytes / PROGRESS_BYTES) {
+                progressNanos = clock.nanoTime();
+                receivedAtProgress = receivedBytes;
+                if (heldBytes == 0) {
+                    sinceNanos = progressNanos;
+                    holders.add(this);
+                }
+            }
             usedBytes += bytes - heldBytes;
             heldBytes = bytes;
-            holders.remove(this);
-            if (bytes > 0) {
-                holders.add(this);
-            }
         }
 
         @Override

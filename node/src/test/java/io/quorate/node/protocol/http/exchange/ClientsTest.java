@@ -64,6 +64,22 @@ class ClientsTest {
     }
 
     @Test
+    @DisplayName("a busy one keeps its memory beyond the grace period, but not one that sends single bytes")
+    void progress() {
+        Clients.Client busy = connect("busy");
+        Clients.Client dripping = connect("dripping");
+        assertTrue(busy.hold(15 * MIB));
+        assertTrue(dripping.hold(16 * MIB));
+
+        loop.pass(Clients.GRACE);
+        assertTrue(busy.hold(16 * MIB));
+        assertTrue(dripping.hold(16 * MIB + 1));
+
+        assertTrue(connect("third").hold(MIB));
+        assertEquals(List.of("dripping"), dropped);
+    }
+
+    @Test
     @DisplayName("a response above the whole limit passes alone, and small requests pass beside it")
     void extremes() {
         assertTrue(connect("huge").hold(40 * MIB));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.quorate.node.testing.TimedLoop;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -123,7 +124,8 @@ class ReadAheadTest {
         private int backlogBytes;
 
         Call(boolean single) {
-            var upload = (UnfinishedRequests.Upload) new UnfinishedRequests(1 << 20).newServerStreamTracer("", null);
+            var upload = (UnfinishedRequests.Upload)
+                    new UnfinishedRequests(1 << 20, new TimedLoop().clock()).newServerStreamTracer("", null);
             ahead = new ReadAhead(upload, portBytes, single, more -> requested += more, bytes -> backlogBytes += bytes);
         }
 

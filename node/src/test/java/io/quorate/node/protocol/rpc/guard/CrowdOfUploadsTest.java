@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc.guard;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.Metadata;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.quorate.node.testing.TimedLoop;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@DisplayName("When more requests arrive at once than their memory holds")
+class CrowdOfUploadsTest {
+    private static final byte[] FRAME = new byte[16 << 10];
+    private static final int FRAMES = 64;
+    private static final int ROOM = 64;
+    private static final int CROWD = 500;
+
+    private final TimedLoop time = new TimedLoop();
+    private final UnfinishedRequests requests =
+            new UnfinishedRequests((long) ROOM * FRAMES * FRAME.length, time.clock());
+
+    private int finished;
+    private int sentFrames;
+
+    @Test
+    @DisplayName("some finish, although they send in turns and a new one replaces each that ends")
+    void busyCrowd() {
+        sendInTurns(4 * FRAMES);
+
+        assertTrue(finished >= ROOM, finished + " have finished");
+    }
+
+    @Test
+    @DisplayName("a quarter of the bytes go to those that finish, if the others come again only after a pause")
+    void littleWaste() {
+        List<Call> crowd =
+                new ArrayList<>(Stream.generate(Call::new).limit(CROWD).toList());
+        for (int round = 1; round <= 4 * FRAMES; round++) {
+            if (round % 16 == 0) {
+                crowd.replaceAll(call -> call.ended ? new Call() : call);
+            }
+            crowd.stream().filter(call -> !call.ended).forEach(Call::sendFrame);
+        }
+
+        assertTrue(finished * FRAMES > sentFrames / 4, finished + " have finished with " + sentFrames + " frames");
+    }
+
+    @Test
+    @DisplayName("one that comes in one go finishes at once, although stalled ones have just filled the memory")
+    void stalledCrowd() {
+        List<Call> stalled = stall(ROOM);
+
+        Call good = new Call();
+        for (int frame = 0; frame < FRAMES; frame++) {
+            good.sendFrame();
+        }
+
+        assertEquals(1, finished);
+        assertFalse(stalled.get(ROOM - 1).ended);
+    }
+
+    @ParameterizedTest(name = "they send a byte each second: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("the oldest ones lose their place to a busy crowd if they get nowhere")
+    void oldestGetNowhere(boolean drip) {
+        List<Call> oldest = stall(ROOM / 2);
+        for (int second = 0; second < 4; second++) {
+            time.pass(Duration.ofSeconds(1));
+            oldest.stream().filter(call -> drip).forEach(call -> call.send(1));
+        }
+
+        sendInTurns(4 * FRAMES);
+
+        assertTrue(oldest.stream().allMatch(call -> call.ended));
+        assertTrue(finished >= ROOM, finished + " have finished");
+    }
+
+    private List<Call> stall(int count) {
+        List<Call> calls = Stream.generate(Call::new).limit(count).toList();
+        calls.forEach(call -> call.send((FRAMES - 1) * FRAME.length));
+        return calls;
+    }
+
+    private void sendInTurns(int rounds) {
+        List<Call> crowd =
+                new ArrayList<>(Stream.generate(Call::new).limit(CROWD).toList());
+        for (int round = 0; round < rounds; round++) {
+            crowd.replaceAll(call -> call.ended ? new Call() : call);
+            crowd.forEach(Call::sendFrame);
+        }
+    }
+
+    private final class Call {
+        private final UnfinishedRequests.Upload upload =
+                (UnfinishedRequests.Upload) requests.newServerStreamTracer("Append", new Metadata());
+        private int frames;
+        private boolean ended;
+
+        Call() {
+            upload.whenEvicted(refusal -> ended = true);
+        }
+
+        void sendFrame() {
+            sentFrames++;
+            send(FRAME.length);
+            if (!ended && ++frames == FRAMES) {
+                ended = true;
+                finished++;
+                upload.close();
+            }
+        }
+
+        /** The node gets 160 MB in a second. */
+        void send(int bytes) {
+            for (int left = bytes; left > 0; left -= FRAME.length) {
+                time.pass(Duration.ofNanos(100_000));
+                upload.beforeFrame(Unpooled.wrappedBuffer(FRAME, 0, Math.min(left, FRAME.length)), false);
+                upload.afterFrame();
+            }
+        }
+    }
+}
