@@ -451,7 +451,8 @@ public final class Connection {
 
         @Override
         public void onBroken(Throwable failure) {
-            if (failure instanceof Error fatal) {
+            // A read has found no direct memory if it is an OutOfMemoryError; see SocketMemory.
+            if (failure instanceof Error fatal && !(fatal instanceof OutOfMemoryError)) {
                 loop.execute(() -> {
                     throw fatal;
                 });

@@ -11,6 +11,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.quorate.node.protocol.rpc.IoLoop;
+import io.quorate.node.protocol.rpc.SocketMemory;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +66,7 @@ final class Socket {
     private int bytesAhead;
     private long frameBytesAhead;
     private int unwritten;
+    private boolean outOfMemory;
 
     /** @param io empty if the deciding loop owns the channel */
     Socket(Channel channel, Optional<IoLoop> io) {
@@ -109,12 +111,18 @@ final class Socket {
      */
     void write(Function<ByteBufAllocator, ByteBuf> encode, Runnable onWritten) {
         onSocket(() -> {
-            ByteBuf bytes = encode.apply(channel.alloc());
-            unwritten++;
-            channel.write(bytes).addListener(written -> {
-                unwritten--;
-                onDeciding(onWritten);
-            });
+            if (!outOfMemory && !SocketMemory.suffices(() -> writeNow(encode.apply(channel.alloc()), onWritten))) {
+                outOfMemory = true;
+                closeNow();
+            }
+        });
+    }
+
+    private void writeNow(ByteBuf bytes, Runnable onWritten) {
+        unwritten++;
+        channel.write(bytes).addListener(written -> {
+            unwritten--;
+            onDeciding(onWritten);
         });
     }
 

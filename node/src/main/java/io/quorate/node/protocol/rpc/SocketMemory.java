@@ -9,6 +9,8 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The off-heap buffers of all sockets of a node. Flow control limits how much is in use.
@@ -16,9 +18,14 @@ import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
  * <p>Memory is allocated in chunks of {@link #CHUNK_BYTES}, and an unused chunk goes back to the operating system. With
  * gRPC's default chunks of 2 MiB, nearly every batch of 1 MiB would map, zero and unmap memory.
  *
+ * <p>If the memory runs out, the call or connection that needs more ends, and the node goes on. Netty and gRPC see to that
+ * when they read. They throw the error at the code that writes, so that code uses {@link #suffices}.
+ *
  * <p>Thread-safe. Each loop has a cache of small buffers.
  */
 public final class SocketMemory {
+    private static final Logger LOG = LoggerFactory.getLogger(SocketMemory.class);
+
     /** Twice the bytes in flight to one peer, so that a chunk is rarely empty under load. */
     public static final int CHUNK_BYTES = 16 << 20;
 
@@ -45,6 +52,21 @@ public final class SocketMemory {
                 Integer.highestOneBit(PooledByteBufAllocator.defaultSmallCacheSize() / loops),
                 Integer.highestOneBit(PooledByteBufAllocator.defaultNormalCacheSize() / loops),
                 false);
+    }
+
+    /**
+     * Runs a step that writes to a socket, and returns false if there was no memory for it. The caller then ends its
+     * connection. gRPC cancels a call by itself.
+     */
+    public static boolean suffices(Runnable step) {
+        try {
+            step.run();
+            return true;
+        } catch (OutOfMemoryError noMemory) {
+            // A full heap would have ended the process.
+            LOG.warn("a call or connection ends, because there is no direct memory for it: {}", noMemory.getMessage());
+            return false;
+        }
     }
 
     /** Bytes that were taken from the operating system and not given back, in use or not. */

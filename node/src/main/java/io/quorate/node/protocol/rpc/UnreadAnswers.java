@@ -21,8 +21,6 @@ import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.v1.LogServiceGrpc;
 import java.util.Optional;
 import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Intercepts all calls on the client port and charges their unread responses to the {@link UnreadBudget}. If there is
@@ -33,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * it is broken off without a reason. Event loop only.
  */
 public final class UnreadAnswers implements ServerInterceptor {
-    private static final Logger LOG = LoggerFactory.getLogger(UnreadAnswers.class);
+
     private static final Context.Key<UnreadBudget.Account> ACCOUNT = Context.key("unread");
 
     private final UnreadBudget budget;
@@ -97,15 +95,8 @@ public final class UnreadAnswers implements ServerInterceptor {
                 return;
             }
             account.sent(bytes);
-            try {
-                super.sendMessage(message);
-            } catch (OutOfMemoryError noMemory) {
-                // Off-heap memory ran out; a full heap would have ended the process. gRPC has cancelled the call.
+            if (!SocketMemory.suffices(() -> super.sendMessage(message))) {
                 ended = true;
-                LOG.warn(
-                        "no memory for an answer of {} bytes; its call was cancelled",
-                        message instanceof MessageLite lite ? lite.getSerializedSize() : 0,
-                        noMemory);
             }
         }
 

@@ -7,6 +7,7 @@ import static java.util.Objects.requireNonNullElse;
 import com.google.protobuf.ByteString;
 import io.quorate.node.protocol.http.json.BadInputException;
 import io.quorate.node.protocol.http.json.JsonOutput;
+import io.quorate.node.protocol.rpc.SocketMemory;
 import io.quorate.node.seam.EventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -114,8 +115,8 @@ public final class Exchange {
     /** Runs a task now. An exception ends only this exchange. */
     public void run(Runnable task) {
         try {
-            if (!ended) {
-                task.run();
+            if (!ended && !SocketMemory.suffices(task)) {
+                client.drop();
             }
         } catch (BadInputException bad) {
             refuse(Problem.invalid(HttpStatus.BAD_REQUEST_400, bad.field(), requireNonNull(bad.getMessage())));

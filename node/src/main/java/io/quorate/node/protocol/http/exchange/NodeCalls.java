@@ -10,6 +10,7 @@ import io.grpc.Status;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.door.login.TrustedProxies;
 import io.quorate.node.protocol.http.json.BadInputException;
+import io.quorate.node.protocol.rpc.SocketMemory;
 import io.quorate.node.protocol.rpc.TraceHeader;
 import io.quorate.node.protocol.rpc.UnreadAnswers;
 import io.quorate.node.protocol.rpc.access.LoginHeaders;
@@ -132,7 +133,7 @@ public final class NodeCalls {
                     }
                 },
                 headers);
-        call.sendMessage(request);
+        SocketMemory.suffices(() -> call.sendMessage(request));
         call.halfClose();
         call.request(1);
     }

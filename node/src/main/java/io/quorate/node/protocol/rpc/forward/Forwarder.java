@@ -21,6 +21,7 @@ import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.GrpcServers;
+import io.quorate.node.protocol.rpc.SocketMemory;
 import io.quorate.node.protocol.rpc.TraceHeader;
 import io.quorate.node.protocol.rpc.access.ForwardedCaller;
 import io.quorate.raft.log.NodeId;
@@ -155,7 +156,7 @@ public final class Forwarder implements ServerInterceptor {
                     }
                 },
                 headers);
-        call.sendMessage(request);
+        SocketMemory.suffices(() -> call.sendMessage(request));
         call.halfClose();
         call.request(1);
     }

@@ -13,6 +13,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.ErrorMapping;
+import io.quorate.node.protocol.rpc.SocketMemory;
 import io.quorate.node.protocol.rpc.UnreadAnswers;
 import io.quorate.node.protocol.rpc.access.ForwardedCaller;
 import java.util.Optional;
@@ -63,7 +64,7 @@ final class Hop<Q, P> extends ClientCall.Listener<P> {
     void start(Metadata headers) {
         ForwardedCaller.handOn(CurrentCall.caller(), headers);
         leader.start(this, headers);
-        leader.sendMessage(request);
+        SocketMemory.suffices(() -> leader.sendMessage(request));
         leader.halfClose();
         pull();
     }

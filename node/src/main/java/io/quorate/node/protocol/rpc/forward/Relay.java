@@ -12,6 +12,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.ErrorMapping;
+import io.quorate.node.protocol.rpc.SocketMemory;
 import io.quorate.node.protocol.rpc.UnreadAnswers;
 import io.quorate.node.protocol.rpc.guard.RequestGuard;
 import io.quorate.raft.log.NodeId;
@@ -164,7 +165,8 @@ final class Relay<Q, P> {
             if (singleRequest) {
                 single = request;
             } else if (!ended && node != null && hold(RequestGuard.requestHeapBytes())) {
-                node.sendMessage(request);
+                ClientCall<Q, P> call = node;
+                SocketMemory.suffices(() -> call.sendMessage(request));
                 pullRequest();
             }
         }
@@ -179,7 +181,7 @@ final class Relay<Q, P> {
             ClientCall<Q, P> call = node;
             if (!ended && call != null) {
                 if (request != null) {
-                    call.sendMessage(request);
+                    SocketMemory.suffices(() -> call.sendMessage(request));
                 }
                 call.halfClose();
             }
