@@ -53,6 +53,10 @@ final class ClientSlices {
         }
     }
 
+    void later(Tenant tenant, Runnable step) {
+        loop.schedule(0, () -> enter(tenant, () -> measure(step)));
+    }
+
     void forget(Tenant tenant, Runnable takeMessage) {
         waiting.computeIfPresent(tenant, (same, calls) -> calls.remove(takeMessage) && calls.isEmpty() ? null : calls);
     }

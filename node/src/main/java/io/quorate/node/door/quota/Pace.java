@@ -43,6 +43,11 @@ public final class Pace {
         slices.measure(work);
     }
 
+    /** Runs a further step of a long request in a slice of a later turn. It runs even if the client has gone. */
+    public void later(Runnable step) {
+        slices.later(tenant, step);
+    }
+
     /** Gives up the client's place in the queues. */
     public void close() {
         pausedBy.ifPresent(bucket -> bucket.forget(awaitSlice));

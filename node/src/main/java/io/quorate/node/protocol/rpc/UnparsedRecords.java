@@ -27,6 +27,9 @@ public final class UnparsedRecords {
     private static final int RECORD_TAG = tagOf(PlainRecords.RECORDS_FIELD_NUMBER);
     private static final Parser<PlainRecord> RECORD = DiscardUnknownFieldsParser.wrap(PlainRecord.parser());
 
+    /** A millisecond or two of work. */
+    private static final int STEP_RECORDS = 2_048;
+
     /** Gets records one at a time. */
     public interface Visitor {
         void visit(PlainRecord record) throws InvalidRequestException;
@@ -81,11 +84,32 @@ public final class UnparsedRecords {
         int outer = input.pushLimit(input.readRawVarint32());
         while (!input.isAtEnd()) {
             int start = input.getTotalBytesRead();
-            int tag = input.readTag();
-            input.skipField(tag);
+            int shortBytes = shortRecordBytes(request, input);
+            int tag = shortBytes > 0 ? RECORD_TAG : input.readTag();
+            if (shortBytes > 0) {
+                input.skipRawBytes(shortBytes);
+            } else {
+                input.skipField(tag);
+            }
             (tag == RECORD_TAG ? records : others).write(request, start, input.getTotalBytesRead() - start);
         }
         input.popLimit(outer);
+    }
+
+    /**
+     * Measures the records of less than 128 bytes that come next in a {@code PlainRecords}. A request may have millions, and
+     * protobuf would take ten times as long to skip them.
+     *
+     * @param input reads the array from its start
+     */
+    public static int shortRecordBytes(byte[] request, CodedInputStream input) {
+        int start = input.getTotalBytesRead();
+        int end = start + input.getBytesUntilLimit();
+        int at = start;
+        while (at + 1 < end && request[at] == RECORD_TAG && request[at + 1] >= 0) {
+            at += 2 + request[at + 1];
+        }
+        return at - start;
     }
 
     /** The records that {@link #parseAround} has left as bytes; empty for any other request. */
@@ -95,15 +119,23 @@ public final class UnparsedRecords {
                 .getLengthDelimitedList());
     }
 
-    /** @param records the result of {@link #of} */
-    public static void forEach(ByteString records, Visitor visitor) throws InvalidRequestException {
-        CodedInputStream input = records.newCodedInput();
+    /**
+     * Visits some records, and returns the position of the next one.
+     *
+     * @param records the result of {@link #of}
+     */
+    public static int visitSome(ByteString records, int position, Visitor visitor) throws InvalidRequestException {
+        CodedInputStream input = records.substring(position).newCodedInput();
         try {
-            while (input.readTag() == RECORD_TAG) {
+            for (int count = 0; count < STEP_RECORDS; count++) {
+                if (input.readTag() != RECORD_TAG) {
+                    return records.size();
+                }
                 int outer = input.pushLimit(input.readRawVarint32());
                 visitor.visit(RECORD.parseFrom(input));
                 input.popLimit(outer);
             }
+            return position + input.getTotalBytesRead();
         } catch (IOException malformed) {
             throw new InvalidRequestException("records", "not a valid PlainRecord: " + malformed.getMessage());
         }

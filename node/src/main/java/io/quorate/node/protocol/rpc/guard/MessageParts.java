@@ -6,8 +6,10 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
+import io.quorate.node.protocol.rpc.UnparsedRecords;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.PlainRecord;
+import io.quorate.v1.PlainRecords;
 import java.io.IOException;
 
 /**
@@ -46,7 +48,7 @@ public final class MessageParts {
         return parts;
     }
 
-    /** The plain records of an Append. They are not among the {@link #parts}, because they can stay bytes. */
+    /** The plain records of an Append. They are not among the {@link #parts}, because they can stay bytes. Above the limit, some are left out. */
     int appendedRecords() {
         return appendedRecords;
     }
@@ -62,10 +64,10 @@ public final class MessageParts {
      */
     void scan(byte[] message, Descriptor type) throws IOException {
         inAppend = type.equals(AppendRequest.getDescriptor());
-        scan(CodedInputStream.newInstance(message), type, 0);
+        scan(message, CodedInputStream.newInstance(message), type, 0);
     }
 
-    private void scan(CodedInputStream input, Descriptor type, int depth) throws IOException {
+    private void scan(byte[] message, CodedInputStream input, Descriptor type, int depth) throws IOException {
         if (depth > MAX_DEPTH) {
             throw new InvalidProtocolBufferException("it is nested more than " + MAX_DEPTH + " deep");
         }
@@ -75,6 +77,14 @@ public final class MessageParts {
             parts++;
         }
         while (parts <= limit && !input.isAtEnd()) {
+            if (appendedRecords > limit && type.equals(PlainRecords.getDescriptor())) {
+                // They stay bytes, and each has few parts.
+                int shortBytes = UnparsedRecords.shortRecordBytes(message, input);
+                if (shortBytes > 0) {
+                    input.skipRawBytes(shortBytes);
+                    continue;
+                }
+            }
             int tag = input.readTag();
             int wireType = WireFormat.getTagWireType(tag);
             if (wireType == WireFormat.WIRETYPE_START_GROUP || wireType == WireFormat.WIRETYPE_END_GROUP) {
@@ -88,13 +98,15 @@ public final class MessageParts {
                 unknownFields++;
             } else if (field.getType() == FieldDescriptor.Type.MESSAGE) {
                 int outer = input.pushLimit(input.readRawVarint32());
-                scan(input, field.getMessageType(), depth + 1);
+                scan(message, input, field.getMessageType(), depth + 1);
                 input.popLimit(outer);
             } else if (hasLength && field.isPackable()) {
-                // Each byte may be a number.
-                int length = input.readRawVarint32();
-                input.skipRawBytes(length);
-                parts += length;
+                // Each number ends in a byte below 128.
+                int outer = input.pushLimit(input.readRawVarint32());
+                while (parts <= limit && !input.isAtEnd()) {
+                    parts += input.readRawByte() >= 0 ? 1 : 0;
+                }
+                input.popLimit(outer);
             } else {
                 input.skipField(tag);
                 parts += field.isRepeated() ? 1 : 0;

@@ -29,10 +29,14 @@ import io.quorate.node.protocol.rpc.IoLoop;
 import io.quorate.node.protocol.rpc.NetworkThread;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.node.seam.Clock;
+import io.quorate.v1.AppendRequest;
+import io.quorate.v1.AppendSessionRequest;
+import io.quorate.v1.MultiAppendRequest;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -43,7 +47,12 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class RequestGuard {
     /** Above the limits of the services, which name the field that has too many elements. */
-    private static final int MAX_PARTS = 1 << 16;
+    private static final int MAX_PARTS = 1 << 14;
+
+    private static final int MAX_PARTS_OF_APPENDS = 1 << 16;
+
+    private static final Set<Class<?>> APPENDS =
+            Set.of(AppendRequest.class, AppendSessionRequest.class, MultiAppendRequest.class);
 
     /** A peer's stream asks for this many frames at once, so it needs no room of {@link ReadAhead}. */
     private static final int PEER_FRAMES_AHEAD = 64;
@@ -160,8 +169,11 @@ public final class RequestGuard {
     private final class Parser<Q> implements MethodDescriptor.Marshaller<Parsed<Q>> {
         private final PrototypeMarshaller<Q> type;
 
+        private final int maxParts;
+
         private Parser(PrototypeMarshaller<Q> type) {
             this.type = type;
+            this.maxParts = APPENDS.contains(type.getMessageClass()) ? MAX_PARTS_OF_APPENDS : MAX_PARTS;
         }
 
         @Override
@@ -177,7 +189,7 @@ public final class RequestGuard {
                 return new Parsed<>(new Result.Ok<>(type.parse(stream)), wireBytes, VerifiedBatches.NONE);
             }
             try {
-                RequestParser parser = new RequestParser(MAX_PARTS);
+                RequestParser parser = new RequestParser(maxParts);
                 InputStream bytes = stream instanceof KnownLength ? stream : inflation.inflate(stream, wireBytes);
                 Message request = parser.parse((Message) requireNonNull(type.getMessagePrototype()), bytes);
                 return new Parsed<>(

@@ -61,8 +61,9 @@ final class RequestParser {
         return arrayBytes + objects * OBJECT_BYTES;
     }
 
+    /** Parsing and encoding them in one turn would take too long, already before they are too many objects. */
     private boolean keepsRecordsAsBytes() {
-        return counted.parts() + counted.appendedRecords() > maxParts;
+        return counted.parts() + counted.appendedRecords() > maxParts / 2 && counted.appendedRecords() > 0;
     }
 
     /**

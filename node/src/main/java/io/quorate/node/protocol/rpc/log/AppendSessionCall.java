@@ -8,6 +8,7 @@ import io.quorate.node.door.stream.AppendSession;
 import io.quorate.node.door.stream.OpenStreams;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests;
+import io.quorate.node.protocol.rpc.guard.RequestGuard;
 import io.quorate.v1.AppendSessionRequest;
 import io.quorate.v1.AppendSessionResponse;
 
@@ -21,12 +22,18 @@ import io.quorate.v1.AppendSessionResponse;
  * collect for the next one.
  */
 final class AppendSessionCall extends SessionOutlet implements StreamObserver<AppendSessionRequest>, OpenStreams.Call {
+    /** A batch with more plain records is parsed in one turn of the loop, and encoded in another. */
+    private static final int MAX_RECORDS_IN_ONE_TURN = 16_384;
+
     private final ServerCallStreamObserver<AppendSessionResponse> client;
     private final Runnable flush = this::flush;
 
     private Runnable endSigns = () -> {};
     private boolean messageRequested;
     private boolean flushScheduled;
+    private boolean postponed;
+    private boolean halfClosed;
+    private boolean ended;
 
     AppendSessionCall(LogContext context, ServerCallStreamObserver<AppendSessionResponse> client) {
         super(context);
@@ -48,6 +55,24 @@ final class AppendSessionCall extends SessionOutlet implements StreamObserver<Ap
 
     @Override
     public void onNext(AppendSessionRequest request) {
+        if (request.getBatch().getRecords().getRecordsCount() <= MAX_RECORDS_IN_ONE_TURN
+                || !context.postponed().admits(RequestGuard.requestHeapBytes())) {
+            receive(request);
+            return;
+        }
+        postponed = true;
+        context.later(RequestGuard.requestHeapBytes(), client, () -> {
+            postponed = false;
+            if (!ended) {
+                receive(request);
+            }
+            if (!ended && halfClosed) {
+                onHalfClosed();
+            }
+        });
+    }
+
+    private void receive(AppendSessionRequest request) {
         messageRequested = false;
         if (isNew() && request.hasOpen()) {
             open(request.getOpen());
@@ -63,7 +88,10 @@ final class AppendSessionCall extends SessionOutlet implements StreamObserver<Ap
 
     @Override
     public void onCompleted() {
-        onHalfClosed();
+        halfClosed = true;
+        if (!postponed) {
+            onHalfClosed();
+        }
     }
 
     @Override
@@ -119,6 +147,7 @@ final class AppendSessionCall extends SessionOutlet implements StreamObserver<Ap
     }
 
     private void end() {
+        ended = true;
         cancel();
         endSigns.run();
         context.streams().remove(this);

@@ -7,7 +7,6 @@ import io.quorate.node.protocol.rpc.PayloadBytes;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.node.protocol.rpc.TraceHeader;
-import io.quorate.node.protocol.rpc.UnparsedRecords;
 import io.quorate.node.protocol.rpc.guard.RequestGuard;
 import io.quorate.raft.log.Payload;
 import io.quorate.v1.AppendRequest;
@@ -24,10 +23,14 @@ final class BatchRequests {
         Payload payload =
                 switch (request.getContentCase()) {
                     case BATCH -> share(request.getBatch());
-                    case RECORDS -> PlainBatch.encode(request.getRecords(), UnparsedRecords.of(request), context);
+                    case RECORDS -> PlainBatch.encode(request.getRecords(), context);
                     case CONTENT_NOT_SET ->
                         throw new InvalidRequestException("content", "set `records` or an encoded `batch`");
                 };
+        return batchOf(request, payload);
+    }
+
+    static IncomingBatch batchOf(AppendRequest request, Payload payload) throws InvalidRequestException {
         return new IncomingBatch(
                 payload,
                 RequestGuard.isVerified(request.getBatch()),
@@ -42,9 +45,7 @@ final class BatchRequests {
             throw new InvalidRequestException("records", "set `records` or an encoded `batch`, not both");
         }
         return new IncomingBatch(
-                request.hasRecords()
-                        ? PlainBatch.encode(request.getRecords(), ByteString.EMPTY, context)
-                        : share(request.getBatch()),
+                request.hasRecords() ? PlainBatch.encode(request.getRecords(), context) : share(request.getBatch()),
                 RequestGuard.isVerified(request.getBatch()),
                 Requests.optional(request.hasTriedSinceOffset(), "tried_since_offset", request.getTriedSinceOffset()),
                 Requests.optional(

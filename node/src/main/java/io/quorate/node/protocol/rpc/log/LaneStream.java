@@ -4,6 +4,7 @@ package io.quorate.node.protocol.rpc.log;
 import com.google.protobuf.MessageLite;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.door.stream.OpenStreams;
 import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.UnreadBudget;
@@ -12,6 +13,7 @@ import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.node.protocol.rpc.UnreadAnswers;
+import io.quorate.node.protocol.rpc.guard.RequestGuard;
 import io.quorate.v1.LaneEnd;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -34,6 +36,9 @@ import java.util.function.LongFunction;
 abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane>
         implements StreamObserver<Q>, OpenStreams.Call {
     static final int MAX_ITEMS = 4_096;
+
+    /** Opening a lane takes some microseconds. The further items of a message wait for later turns of the loop. */
+    private static final int ITEMS_PER_TURN = 512;
 
     /** The work for one partition. It calls {@link LaneStream#endLane} when it ends by itself. */
     interface Lane {
@@ -68,6 +73,10 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
 
     private Runnable endSigns = () -> {};
     private boolean messageRequested;
+
+    /** Whether items of the last message wait for a later turn. */
+    private boolean receiving;
+
     private boolean flushScheduled;
     private boolean signDue;
     private boolean halfClosed;
@@ -81,8 +90,13 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
 
     abstract int itemCount(Q request);
 
+    /** The work for an item, where opening a lane is 1. */
+    int weightOf(Q request, int item) {
+        return 1;
+    }
+
     /** @throws InvalidRequestException if the whole stream must end */
-    abstract void receive(Q request) throws InvalidRequestException;
+    abstract void receive(Q request, int item) throws InvalidRequestException;
 
     abstract P responseOf(List<I> items);
 
@@ -111,27 +125,62 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
         if (ended) {
             return;
         }
-        try {
-            int items = itemCount(request);
-            if (items > MAX_ITEMS) {
-                throw new InvalidRequestException("items", "at most " + MAX_ITEMS + " in a message, were " + items);
-            }
+        int items = itemCount(request);
+        if (items > MAX_ITEMS) {
+            refuse(new InvalidRequestException("items", "at most " + MAX_ITEMS + " in a message, were " + items)
+                    .refusal());
+        } else {
             itemsAhead += items;
-            receive(request);
-            flushSoon();
-            requestMessage();
-        } catch (InvalidRequestException invalid) {
-            sendItems();
-            end();
-            client.onError(ErrorMapping.toStatus(invalid.refusal()));
+            receiveFrom(request, 0, 0, RequestGuard.requestHeapBytes());
         }
+    }
+
+    /** @param due the items before this one get no further delay */
+    private void receiveFrom(Q request, int from, int due, long heapBytes) {
+        int items = itemCount(request);
+        int item = from;
+        try {
+            for (int weight = 0; item < items; item++) {
+                weight += weightOf(request, item);
+                if (weight > ITEMS_PER_TURN
+                        && item >= due
+                        && context.postponed().admits(heapBytes)) {
+                    break;
+                }
+                receive(request, item);
+            }
+        } catch (InvalidRequestException invalid) {
+            refuse(invalid.refusal());
+            return;
+        }
+        int next = item;
+        receiving = next < items;
+        if (receiving) {
+            context.later(heapBytes, client, () -> {
+                if (!ended) {
+                    receiveFrom(request, next, next + 1, heapBytes);
+                }
+            });
+        } else if (halfClosed) {
+            onCompleted();
+        }
+        flushSoon();
+        requestMessage();
+    }
+
+    private void refuse(Refusal refusal) {
+        sendItems();
+        end();
+        client.onError(ErrorMapping.toStatus(refusal));
     }
 
     @Override
     public final void onCompleted() {
         halfClosed = true;
-        List.copyOf(lanes.values()).forEach(Lane::onHalfClosed);
-        flushSoon();
+        if (!receiving) {
+            List.copyOf(lanes.values()).forEach(Lane::onHalfClosed);
+            flushSoon();
+        }
     }
 
     @Override
@@ -217,7 +266,7 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
             sendItems();
         }
         flushScheduled = false;
-        if (!ended && lanes.isEmpty() && (shuttingDown || halfClosed)) {
+        if (!ended && !receiving && lanes.isEmpty() && (shuttingDown || halfClosed)) {
             finish();
         }
         if (isAllRead()) {
@@ -253,7 +302,7 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
     }
 
     private void requestMessage() {
-        if (!ended && !messageRequested && itemsAhead < MAX_ITEMS) {
+        if (!ended && !receiving && !messageRequested && itemsAhead < MAX_ITEMS) {
             messageRequested = true;
             client.request(1);
         }

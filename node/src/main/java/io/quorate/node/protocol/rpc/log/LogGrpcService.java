@@ -7,6 +7,7 @@ import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.node.api.Budget;
 import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.Marks;
@@ -55,7 +56,13 @@ public final class LogGrpcService implements BindableService {
 
     /** @param maxBatchBytes the largest batch that any topic may take */
     public LogGrpcService(Door door, EventLoop loop, int maxBatchBytes) {
-        this.context = new LogContext(door, loop, new SignsOfLife(loop), new BatchDecoder(), maxBatchBytes);
+        this.context = new LogContext(
+                door,
+                loop,
+                new SignsOfLife(loop),
+                new BatchDecoder(),
+                maxBatchBytes,
+                new Budget(LogContext.MAX_POSTPONED_BYTES));
     }
 
     @Override

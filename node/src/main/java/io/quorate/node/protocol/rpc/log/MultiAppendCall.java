@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 /** Carries many {@link AppendSession}s as the lanes of one stream. Event loop only. */
 final class MultiAppendCall
         extends LaneStream<MultiAppendRequest, MultiAppendResponse, AppendLaneResponse, MultiAppendCall.AppendLane> {
+    /** Encoding so many takes as long as opening a lane. */
+    private static final int PLAIN_RECORDS_PER_LANE = 32;
+
     /** The lanes that have answers for the next response. */
     private final Set<AppendLane> answered = new LinkedHashSet<>();
 
@@ -34,15 +37,19 @@ final class MultiAppendCall
     }
 
     @Override
-    void receive(MultiAppendRequest request) throws InvalidRequestException {
-        for (AppendLaneRequest item : request.getItemsList()) {
-            long number = item.getLane();
-            switch (item.getActionCase()) {
-                case OPEN -> openLane(number, AppendLane::new).ifPresent(lane -> lane.open(item.getOpen()));
-                case BATCH -> lane(number).ifPresent(lane -> lane.append(item.getBatch()));
-                case CANCEL -> cancelLane(number);
-                case ACTION_NOT_SET -> throw new InvalidRequestException("action", "set `open`, `batch` or `cancel`");
-            }
+    int weightOf(MultiAppendRequest request, int item) {
+        return 1 + request.getItems(item).getBatch().getRecords().getRecordsCount() / PLAIN_RECORDS_PER_LANE;
+    }
+
+    @Override
+    void receive(MultiAppendRequest request, int index) throws InvalidRequestException {
+        AppendLaneRequest item = request.getItems(index);
+        long number = item.getLane();
+        switch (item.getActionCase()) {
+            case OPEN -> openLane(number, AppendLane::new).ifPresent(lane -> lane.open(item.getOpen()));
+            case BATCH -> lane(number).ifPresent(lane -> lane.append(item.getBatch()));
+            case CANCEL -> cancelLane(number);
+            case ACTION_NOT_SET -> throw new InvalidRequestException("action", "set `open`, `batch` or `cancel`");
         }
     }
 

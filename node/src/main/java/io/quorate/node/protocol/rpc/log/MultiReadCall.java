@@ -47,14 +47,13 @@ final class MultiReadCall
     }
 
     @Override
-    void receive(MultiReadRequest request) throws InvalidRequestException {
-        for (ReadLaneRequest item : request.getItemsList()) {
-            long number = item.getLane();
-            switch (item.getActionCase()) {
-                case OPEN -> openLane(number, ReadLane::new).ifPresent(lane -> lane.open(item));
-                case CANCEL -> cancelLane(number);
-                case ACTION_NOT_SET -> lane(number).ifPresent(lane -> lane.addCredit(item.getCreditBytes()));
-            }
+    void receive(MultiReadRequest request, int index) throws InvalidRequestException {
+        ReadLaneRequest item = request.getItems(index);
+        long number = item.getLane();
+        switch (item.getActionCase()) {
+            case OPEN -> openLane(number, ReadLane::new).ifPresent(lane -> lane.open(item));
+            case CANCEL -> cancelLane(number);
+            case ACTION_NOT_SET -> lane(number).ifPresent(lane -> lane.addCredit(item.getCreditBytes()));
         }
     }
 

@@ -18,6 +18,8 @@ import io.quorate.wire.RecordBatchBuilder;
 import io.quorate.wire.RecordHeader;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes plain records as one batch. It writes version 1, which every node and reader takes, and which holds any
@@ -27,32 +29,50 @@ final class PlainBatch {
     private final PlainRecords records;
     private final ByteString unparsed;
     private final int maxBatchBytes;
+    /** The timestamp of records that have none. */
+    private final long nowMillis;
+
     private int count;
     private boolean needsVersion2;
+    private long sequence;
 
-    private PlainBatch(PlainRecords records, ByteString unparsed, int maxBatchBytes) {
-        this.records = records;
-        this.unparsed = unparsed;
-        this.maxBatchBytes = maxBatchBytes;
-    }
+    /** Null until all records were surveyed. */
+    private @Nullable RecordBatchBuilder batch;
+
+    /** The next of the unparsed bytes, in the survey and then in the encoding. */
+    private int position;
 
     /** @param unparsed further records; see {@link UnparsedRecords} */
-    static Payload encode(PlainRecords records, ByteString unparsed, LogContext context)
-            throws InvalidRequestException {
-        return new PlainBatch(records, unparsed, context.maxBatchBytes())
-                .encodeAt(context.door().timeMillis());
+    PlainBatch(PlainRecords records, ByteString unparsed, LogContext context) {
+        this.records = records;
+        this.unparsed = unparsed;
+        this.maxBatchBytes = context.maxBatchBytes();
+        this.nowMillis = context.door().timeMillis();
     }
 
-    /** @param nowMillis the timestamp of records that have none */
-    private Payload encodeAt(long nowMillis) throws InvalidRequestException {
-        forEach(this::survey);
+    static Payload encode(PlainRecords records, LogContext context) throws InvalidRequestException {
+        return new PlainBatch(records, ByteString.EMPTY, context).encodeSome().orElseThrow();
+    }
+
+    /** Does a step of the work, and returns the batch after the last. Only unparsed records take several steps. */
+    Optional<Payload> encodeSome() throws InvalidRequestException {
+        if (batch == null && visitSome(this::survey)) {
+            batch = begin();
+        }
+        RecordBatchBuilder begun = batch;
+        return begun != null && visitSome(record -> add(begun, record, nowMillis))
+                ? Optional.of(Payload.wrap(begun.build(records.getProducerId(), records.getProducerEpoch(), sequence)))
+                : Optional.empty();
+    }
+
+    private RecordBatchBuilder begin() throws InvalidRequestException {
         if (count == 0) {
             throw new InvalidRequestException("records", "at least one, was empty");
         }
         checkProducer();
         long producerId = records.getProducerId();
         int epoch = records.getProducerEpoch();
-        long sequence = needsVersion2 ? BatchHeader.wrapSequence(records.getBaseSequence()) : records.getBaseSequence();
+        sequence = needsVersion2 ? BatchHeader.wrapSequence(records.getBaseSequence()) : records.getBaseSequence();
         if (needsVersion2 && !BatchHeader.fitsVersion2(producerId, epoch, sequence)) {
             throw new InvalidRequestException(
                     "no_value",
@@ -63,18 +83,21 @@ final class PlainBatch {
                 + records.getSerializedSize()
                 + unparsed.size()
                 + count * RecordBatch.MIN_RECORD_BYTES;
-        RecordBatchBuilder batch = needsVersion2
+        return needsVersion2
                 ? RecordBatchBuilder.version2(expectedBytes, BatchCompressor.NONE)
                 : new RecordBatchBuilder(expectedBytes);
-        forEach(record -> add(batch, record, nowMillis));
-        return Payload.wrap(batch.build(producerId, epoch, sequence));
     }
 
-    private void forEach(UnparsedRecords.Visitor visitor) throws InvalidRequestException {
-        for (PlainRecord record : records.getRecordsList()) {
-            visitor.visit(record);
+    /** Returns whether it has reached the last record. The next call then starts at the first. */
+    private boolean visitSome(UnparsedRecords.Visitor visitor) throws InvalidRequestException {
+        if (position == 0) {
+            for (PlainRecord record : records.getRecordsList()) {
+                visitor.visit(record);
+            }
         }
-        UnparsedRecords.forEach(unparsed, visitor);
+        int next = UnparsedRecords.visitSome(unparsed, position, visitor);
+        position = next == unparsed.size() ? 0 : next;
+        return position == 0;
     }
 
     /** Stops at more records than any batch can hold. That limits the memory and the event loop's time. */

@@ -11,10 +11,13 @@ import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
+import io.quorate.node.protocol.rpc.UnparsedRecords;
+import io.quorate.raft.log.Payload;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.AppendResponse;
 import io.quorate.wire.BatchHeader;
 import io.quorate.wire.session.SessionToken.Seen;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -57,9 +60,23 @@ final class UnaryAppend implements AppendSession.Outlet {
 
     static void serve(LogContext context, AppendRequest request, StreamObserver<AppendResponse> client)
             throws InvalidRequestException {
+        if (request.hasRecords() && !UnparsedRecords.of(request).isEmpty()) {
+            ManyRecordsAppend.start(context, request, client);
+        } else {
+            serve(context, request, Optional.empty(), client);
+        }
+    }
+
+    /** @param encoded the batch of the request's plain records, if that was made already */
+    static void serve(
+            LogContext context, AppendRequest request, Optional<Payload> encoded, StreamObserver<AppendResponse> client)
+            throws InvalidRequestException {
         TopicPartition partition = Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId());
         OptionalLong generation = Requests.optional(request.hasGeneration(), "generation", request.getGeneration());
-        IncomingBatch batch = BatchRequests.batchOf(request, context);
+
+        IncomingBatch batch = encoded.isPresent()
+                ? BatchRequests.batchOf(request, encoded.get())
+                : BatchRequests.batchOf(request, context);
         checkCombination(request, batch);
         CallSession callSession = CallSession.of(context, request.hasSessionToken(), request.getSessionToken());
         UnaryAppend append = new UnaryAppend(context, partition, callSession, client, isProtectedPlain(request));

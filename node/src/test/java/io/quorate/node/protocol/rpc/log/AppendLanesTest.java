@@ -25,6 +25,7 @@ import io.quorate.v1.PlainRecord;
 import io.quorate.v1.PlainRecords;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.RefusalDetail;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -84,6 +85,8 @@ class AppendLanesTest {
         send(IntStream.range(first, first + LaneStream.MAX_ITEMS)
                 .mapToObj(AppendLanesTest::open)
                 .toArray(AppendLaneRequest.Builder[]::new));
+        // So many items take several turns of the loop.
+        port.loop.pass(Duration.ZERO);
     }
 
     private static AppendLaneRequest.Builder batch(int lane, long requestId, int bytes) {
