@@ -279,7 +279,7 @@ class ArchitectureTest {
                                         .and(not(resideInAnyPackage(
                                                 "org.apache.kafka.common",
                                                 "org.apache.kafka.common.message",
-                                                "org.apache.kafka.common.protocol",
+                                                "org.apache.kafka.common.protocol..",
                                                 "org.apache.kafka.common.record.internal",
                                                 "org.apache.kafka.common.utils.."))))));
     }

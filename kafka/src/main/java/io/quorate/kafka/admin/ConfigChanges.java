@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
@@ -56,72 +57,82 @@ record ConfigChanges(Protocol.Host host) {
     void replace(Request<AlterConfigsRequestData> request) {
         AlterConfigsResponseData response = new AlterConfigsResponseData();
         List<Part> parts = new ArrayList<>();
-        for (AlterConfigsRequestData.AlterConfigsResource resource :
-                request.body().resources()) {
-            var result = new AlterConfigsResponseData.AlterConfigsResourceResponse()
-                    .setResourceType(resource.resourceType())
-                    .setResourceName(resource.resourceName())
-                    .setErrorMessage(null);
-            response.responses().add(result);
-            List<ConfigEdits.Edit> edits = resource.configs().stream()
-                    .map(config -> new ConfigEdits.Edit(config.name(), ConfigEdits.SET, config.value()))
-                    .toList();
-            parts.add(new Part(
-                    new ConfigResource(resource.resourceType(), resource.resourceName()),
-                    new ConfigEdits(edits, true),
-                    (code, message) -> result.setErrorCode(code).setErrorMessage(message)));
-        }
-        serve(request, parts, request.body().validateOnly(), response);
+        Steps.each(
+                request,
+                request.body().resources(),
+                resource -> {
+                    var result = new AlterConfigsResponseData.AlterConfigsResourceResponse()
+                            .setResourceType(resource.resourceType())
+                            .setResourceName(resource.resourceName())
+                            .setErrorMessage(null);
+                    response.responses().add(result);
+                    List<ConfigEdits.Edit> edits = resource.configs().stream()
+                            .map(config -> new ConfigEdits.Edit(config.name(), ConfigEdits.SET, config.value()))
+                            .toList();
+                    parts.add(new Part(
+                            new ConfigResource(resource.resourceType(), resource.resourceName()),
+                            new ConfigEdits(edits, true),
+                            (code, message) -> result.setErrorCode(code).setErrorMessage(message)));
+                },
+                () -> serve(request, parts, request.body().validateOnly(), response));
     }
 
     void edit(Request<IncrementalAlterConfigsRequestData> request) {
         IncrementalAlterConfigsResponseData response = new IncrementalAlterConfigsResponseData();
         List<Part> parts = new ArrayList<>();
-        for (IncrementalAlterConfigsRequestData.AlterConfigsResource resource :
-                request.body().resources()) {
-            var result = new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
-                    .setResourceType(resource.resourceType())
-                    .setResourceName(resource.resourceName())
-                    .setErrorMessage(null);
-            response.responses().add(result);
-            List<ConfigEdits.Edit> edits = resource.configs().stream()
-                    .map(config -> new ConfigEdits.Edit(config.name(), config.configOperation(), config.value()))
-                    .toList();
-            parts.add(new Part(
-                    new ConfigResource(resource.resourceType(), resource.resourceName()),
-                    new ConfigEdits(edits, false),
-                    (code, message) -> result.setErrorCode(code).setErrorMessage(message)));
-        }
-        serve(request, parts, request.body().validateOnly(), response);
+        Steps.each(
+                request,
+                request.body().resources(),
+                resource -> {
+                    var result = new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
+                            .setResourceType(resource.resourceType())
+                            .setResourceName(resource.resourceName())
+                            .setErrorMessage(null);
+                    response.responses().add(result);
+                    List<ConfigEdits.Edit> edits = resource.configs().stream()
+                            .map(config ->
+                                    new ConfigEdits.Edit(config.name(), config.configOperation(), config.value()))
+                            .toList();
+                    parts.add(new Part(
+                            new ConfigResource(resource.resourceType(), resource.resourceName()),
+                            new ConfigEdits(edits, false),
+                            (code, message) -> result.setErrorCode(code).setErrorMessage(message)));
+                },
+                () -> serve(request, parts, request.body().validateOnly(), response));
     }
 
     private void serve(Request<?> request, List<Part> parts, boolean validateOnly, ApiMessage response) {
-        Lookups.<List<Steps.Step>>plan(
+        Lookups.<Function<Part, Result<Call>>>plan(
                 request,
                 Actions.PLAN_SETTINGS,
-                grant -> Lookups.topology(grant).map(topology -> {
-                    Map<ConfigResource, Long> counts = parts.stream()
-                            .collect(Collectors.groupingBy(Part::resource, LinkedHashMap::new, Collectors.counting()));
-                    List<Steps.Step> steps = new ArrayList<>();
-                    for (Part part : parts) {
-                        Result<Call> call = counts.getOrDefault(part.resource(), 0L) > 1
-                                ? new Result.Refused<>(
-                                        Refusal.of(Reason.INVALID_ARGUMENT, "the request names this resource twice"))
-                                : plan(grant, topology, part, validateOnly);
-                        call.ifOkOrElse(
-                                planned -> steps.add(done -> planned.make(request, refusal -> {
-                                    refusal.ifPresent(part::refuse);
-                                    done.run();
-                                })),
-                                part::refuse);
-                    }
-                    return steps;
-                }),
-                planned -> planned.ifOkOrElse(
-                        steps -> Steps.inTurn(request, steps, () -> request.answer(response)), refusal -> {
-                            parts.forEach(part -> part.refuse(refusal));
-                            request.answer(response);
-                        }));
+                grant -> Lookups.topology(grant).map(topology -> part -> plan(grant, topology, part, validateOnly)),
+                planner -> planner.ifOkOrElse(plan -> planAndMake(request, parts, plan, response), refusal -> {
+                    parts.forEach(part -> part.refuse(refusal));
+                    request.answer(response);
+                }));
+    }
+
+    private static void planAndMake(
+            Request<?> request, List<Part> parts, Function<Part, Result<Call>> plan, ApiMessage response) {
+        Map<ConfigResource, Long> counts = parts.stream()
+                .collect(Collectors.groupingBy(Part::resource, LinkedHashMap::new, Collectors.counting()));
+        List<Steps.Step> steps = new ArrayList<>();
+        Steps.each(
+                request,
+                parts,
+                part -> {
+                    Result<Call> call = counts.getOrDefault(part.resource(), 0L) > 1
+                            ? new Result.Refused<>(
+                                    Refusal.of(Reason.INVALID_ARGUMENT, "the request names this resource twice"))
+                            : plan.apply(part);
+                    call.ifOkOrElse(
+                            planned -> steps.add(done -> planned.make(request, refusal -> {
+                                refusal.ifPresent(part::refuse);
+                                done.run();
+                            })),
+                            part::refuse);
+                },
+                () -> Steps.inTurn(request, steps, () -> request.answer(response)));
     }
 
     private Result<Call> plan(Grant grant, Topology topology, Part part, boolean validateOnly) {

@@ -58,16 +58,19 @@ final class LeaderElections {
             refuse(Errors.INVALID_REQUEST);
             return;
         }
-        Lookups.plan(
+        Lookups.<Grant>plan(
                 request,
                 Actions.PLAN_ELECTIONS,
-                this::plan,
-                planned -> planned.ifOkOrElse(
-                        all -> Steps.inTurn(
-                                request,
-                                all,
-                                () -> awaitLeaders(host.loop().clock().nanoTime() + waitNanos())),
-                        refusal -> refuse(ErrorCodes.ofCluster(refusal))));
+                Result.Ok::new,
+                allowed -> allowed.ifOkOrElse(this::plan, this::refuse));
+    }
+
+    private void elect() {
+        Steps.inTurn(request, steps, () -> awaitLeaders(host.loop().clock().nanoTime() + waitNanos()));
+    }
+
+    private void refuse(Refusal refusal) {
+        refuse(ErrorCodes.ofCluster(refusal));
     }
 
     private long waitNanos() {
@@ -76,28 +79,33 @@ final class LeaderElections {
                 * host.settings().raft().electionTimeoutTicks());
     }
 
-    private Result<List<Steps.Step>> plan(Grant grant) {
-        if (request.body().topicPartitions() == null) {
-            return Lookups.topics(grant, name -> true).map(all -> {
-                all.forEach(topic -> topic.partitions().stream()
-                        .filter(this::isNeeded)
-                        .forEach(partition -> plan(
-                                new Election(topic.name(), partition, resultOf(topic.name(), partition.partition())))));
-                return steps;
-            });
+    private void plan(Grant grant) {
+        if (request.body().topicPartitions() != null) {
+            Steps.each(request, request.body().topicPartitions(), named -> plan(grant, named), this::elect);
+            return;
         }
-        for (ElectLeadersRequestData.TopicPartitions named : request.body().topicPartitions()) {
-            Result<TopicView> topic = Lookups.topic(grant, named.topic());
-            for (int number : new LinkedHashSet<>(named.partitions())) {
-                PartitionResult result = resultOf(named.topic(), number);
-                topic.flatMap(found -> Lookups.partition(found, number))
-                        .ifOkOrElse(
-                                partition -> plan(new Election(named.topic(), partition, result)),
-                                refusal -> result.setErrorCode(
-                                        Lookups.errorOfTopic(refusal).code()));
-            }
+        Lookups.topics(grant, name -> true)
+                .ifOkOrElse(
+                        all -> {
+                            all.forEach(topic -> topic.partitions().stream()
+                                    .filter(this::isNeeded)
+                                    .forEach(partition -> plan(new Election(
+                                            topic.name(), partition, resultOf(topic.name(), partition.partition())))));
+                            elect();
+                        },
+                        this::refuse);
+    }
+
+    private void plan(Grant grant, ElectLeadersRequestData.TopicPartitions named) {
+        Result<TopicView> topic = Lookups.topic(grant, named.topic());
+        for (int number : new LinkedHashSet<>(named.partitions())) {
+            PartitionResult result = resultOf(named.topic(), number);
+            topic.flatMap(found -> Lookups.partition(found, number))
+                    .ifOkOrElse(
+                            partition -> plan(new Election(named.topic(), partition, result)),
+                            refusal -> result.setErrorCode(
+                                    Lookups.errorOfTopic(refusal).code()));
         }
-        return new Result.Ok<>(steps);
     }
 
     private boolean isNeeded(PartitionView partition) {

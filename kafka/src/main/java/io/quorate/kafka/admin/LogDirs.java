@@ -9,12 +9,13 @@ import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.Topology;
 import io.quorate.node.door.access.Actions;
 import io.quorate.node.protocol.port.Protocol;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
-import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
@@ -28,11 +29,16 @@ record LogDirs(Protocol.Host host) {
 
     void describe(Request<DescribeLogDirsRequestData> request) {
         DescribeLogDirsResponseData response = new DescribeLogDirsResponseData();
+        Map<String, List<Integer>> named = new HashMap<>();
+        boolean all = request.body().topics() == null;
+        if (!all) {
+            request.body().topics().forEach(topic -> named.putIfAbsent(topic.topic(), topic.partitions()));
+        }
         request.<DescribeLogDirsResult>enterWithinQuota(
                 Actions.DESCRIBE_LOG_DIRS,
                 (grant, answer) -> answer.accept(Lookups.topology(grant).flatMap(topology -> Lookups.cluster(grant)
-                        .flatMap(view -> Lookups.topics(grant, isIn(request.body()))
-                                .map(topics -> directoryOf(view, topics, topology, request.body()))))),
+                        .flatMap(view -> Lookups.topics(grant, name -> all || named.containsKey(name))
+                                .map(topics -> directoryOf(view, topics, topology, named))))),
                 result -> {
                     result.ifOkOrElse(
                             response.results()::add,
@@ -42,19 +48,15 @@ record LogDirs(Protocol.Host host) {
                 });
     }
 
-    private static Predicate<String> isIn(DescribeLogDirsRequestData asked) {
-        return name -> asked.topics() == null || asked.topics().find(name) != null;
-    }
-
+    /** @param asked the partitions by topic; empty for all */
     private DescribeLogDirsResult directoryOf(
-            ClusterView view, Stream<TopicView> topics, Topology topology, DescribeLogDirsRequestData asked) {
+            ClusterView view, Stream<TopicView> topics, Topology topology, Map<String, List<Integer>> asked) {
         DescribeLogDirsResult directory = new DescribeLogDirsResult()
                 .setLogDir(pathOf(host))
                 .setUsableBytes(Math.max(-1, view.disk().freeBytes()));
         topics.forEach(topic -> {
-            DescribableLogDirTopic named =
-                    asked.topics() == null ? null : asked.topics().find(topic.name());
-            Set<Integer> numbers = named == null ? Set.of() : new TreeSet<>(named.partitions());
+            List<Integer> named = asked.get(topic.name());
+            Set<Integer> numbers = named == null ? Set.of() : new TreeSet<>(named);
             DescribeLogDirsTopic sizes = new DescribeLogDirsTopic().setName(topic.name());
             for (PartitionView partition : topic.partitions()) {
                 if (named == null || numbers.contains(partition.partition())) {

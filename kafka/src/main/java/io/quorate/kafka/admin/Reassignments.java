@@ -42,42 +42,45 @@ record Reassignments(Protocol.Host host) {
         AlterPartitionReassignmentsResponseData response = new AlterPartitionReassignmentsResponseData()
                 .setErrorMessage(null)
                 .setAllowReplicationFactorChange(request.body().allowReplicationFactorChange());
-        Lookups.<List<Steps.Step>>plan(
+        List<Steps.Step> steps = new ArrayList<>();
+        Lookups.<Grant>plan(
                 request,
                 Actions.PLAN_MOVES,
-                grant -> new Result.Ok<>(plan(request, grant, response)),
-                planned -> planned.ifOkOrElse(
-                        steps -> Steps.inTurn(request, steps, () -> request.answer(response)),
+                Result.Ok::new,
+                allowed -> allowed.ifOkOrElse(
+                        grant -> Steps.each(
+                                request,
+                                request.body().topics(),
+                                named -> response.responses().add(plan(request, grant, named, steps)),
+                                () -> Steps.inTurn(request, steps, () -> request.answer(response))),
                         refusal -> request.answer(response.setErrorCode(
                                         ErrorCodes.ofCluster(refusal).code())
                                 .setErrorMessage(refusal.message()))));
     }
 
-    private List<Steps.Step> plan(
+    /** Adds the moves of one topic to the steps. */
+    private ReassignableTopicResponse plan(
             Request<AlterPartitionReassignmentsRequestData> request,
             Grant grant,
-            AlterPartitionReassignmentsResponseData response) {
-        List<Steps.Step> steps = new ArrayList<>();
-        for (AlterPartitionReassignmentsRequestData.ReassignableTopic named :
-                request.body().topics()) {
-            ReassignableTopicResponse results = new ReassignableTopicResponse().setName(named.name());
-            response.responses().add(results);
-            Result<TopicView> topic = Lookups.topic(grant, named.name());
-            for (AlterPartitionReassignmentsRequestData.ReassignablePartition asked : named.partitions()) {
-                ReassignablePartitionResponse result = new ReassignablePartitionResponse()
-                        .setPartitionIndex(asked.partitionIndex())
-                        .setErrorMessage(null);
-                results.partitions().add(result);
-                topic.flatMap(found -> Lookups.partition(found, asked.partitionIndex()))
-                        .ifOkOrElse(
-                                partition -> targetOf(partition, asked.replicas(), result)
-                                        .ifPresent(nodes ->
-                                                steps.add(done -> move(request, named.name(), nodes, result, done))),
-                                refusal -> result.setErrorCode(
-                                        Lookups.errorOfTopic(refusal).code()));
-            }
+            AlterPartitionReassignmentsRequestData.ReassignableTopic named,
+            List<Steps.Step> steps) {
+        ReassignableTopicResponse results = new ReassignableTopicResponse().setName(named.name());
+
+        Result<TopicView> topic = Lookups.topic(grant, named.name());
+        for (AlterPartitionReassignmentsRequestData.ReassignablePartition asked : named.partitions()) {
+            ReassignablePartitionResponse result = new ReassignablePartitionResponse()
+                    .setPartitionIndex(asked.partitionIndex())
+                    .setErrorMessage(null);
+            results.partitions().add(result);
+            topic.flatMap(found -> Lookups.partition(found, asked.partitionIndex()))
+                    .ifOkOrElse(
+                            partition -> targetOf(partition, asked.replicas(), result)
+                                    .ifPresent(nodes ->
+                                            steps.add(done -> move(request, named.name(), nodes, result, done))),
+                            refusal -> result.setErrorCode(
+                                    Lookups.errorOfTopic(refusal).code()));
         }
-        return steps;
+        return results;
     }
 
     /**

@@ -2,6 +2,7 @@
 package io.quorate.kafka.admin;
 
 import io.quorate.kafka.wire.ErrorCodes;
+import io.quorate.kafka.wire.KeyedRows;
 import io.quorate.kafka.wire.Request;
 import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Marks;
@@ -28,16 +29,17 @@ final class RecordDeletion {
     private RecordDeletion() {}
 
     static void serve(Request<DeleteRecordsRequestData> request) {
-        DeleteRecordsResponseData response = new DeleteRecordsResponseData();
+        List<DeleteRecordsTopicResult> rows = new ArrayList<>();
         List<Steps.Step> steps = new ArrayList<>();
         for (DeleteRecordsRequestData.DeleteRecordsTopic topic : request.body().topics()) {
             DeleteRecordsTopicResult results = new DeleteRecordsTopicResult().setName(topic.name());
-            response.topics().add(results);
+            rows.add(results);
+            List<DeleteRecordsPartitionResult> partitions = new ArrayList<>();
             for (DeleteRecordsRequestData.DeleteRecordsPartition asked : topic.partitions()) {
                 DeleteRecordsPartitionResult result = new DeleteRecordsPartitionResult()
                         .setPartitionIndex(asked.partitionIndex())
                         .setLowWatermark(-1);
-                results.partitions().add(result);
+                partitions.add(result);
                 steps.add(done -> request.<Marks>enterWithinQuota(
                         Actions.trim(topic.name())
                                 .withRequest(
@@ -63,8 +65,24 @@ final class RecordDeletion {
                             done.run();
                         }));
             }
+            KeyedRows.fillByNumber(
+                    results.partitions(),
+                    partitions,
+                    DeleteRecordsPartitionResult::partitionIndex,
+                    DeleteRecordsPartitionResult::setPartitionIndex);
         }
-        Steps.inTurn(request, steps, () -> request.answer(response));
+        DeleteRecordsResponseData response = new DeleteRecordsResponseData();
+        KeyedRows.fillByName(
+                response.topics(), rows, DeleteRecordsTopicResult::name, DeleteRecordsTopicResult::setName);
+        Steps.<Steps.Step, Boolean>fewAtOnce(
+                request,
+                steps,
+                (step, done) -> {
+                    if (!request.connection().isClosed()) {
+                        step.run(() -> done.accept(true));
+                    }
+                },
+                all -> request.answer(response));
     }
 
     private static void trim(Grant grant, TopicPartition named, long offset, Consumer<Result<Marks>> answer) {

@@ -148,12 +148,14 @@ final class FetchedPartition {
         return nearReplica;
     }
 
-    /** Opens the read, unless it is open, has failed, or the client is sent elsewhere. */
+    /** False if the read is open, has failed, or the client is sent elsewhere. */
+    boolean needsOpening() {
+        return read == null && failure == null && nearReplica.isEmpty();
+    }
+
     void open() {
-        if (read == null && failure == null && nearReplica.isEmpty()) {
-            position = fetchOffset;
-            new Read(ReadConsistency.UNCONFIRMED_LEADER, OptionalLong.empty()).start(true);
-        }
+        position = fetchOffset;
+        new Read(ReadConsistency.UNCONFIRMED_LEADER, OptionalLong.empty()).start(true);
     }
 
     /** Lets the read go on if it has paused. */

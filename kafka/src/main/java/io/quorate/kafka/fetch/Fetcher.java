@@ -68,6 +68,7 @@ final class Fetcher {
     private EventLoop.@Nullable Timer sweep;
     private boolean fetchedSinceSweep;
     private boolean advanceScheduled;
+    private boolean awaitsSlice;
 
     /** The limit of the present response. Between requests, that of the last one. */
     private long maxBytes;
@@ -161,8 +162,13 @@ final class Fetcher {
         long expectedBytes = 0;
         first = null;
         for (FetchedPartition partition : session.partitions()) {
-            if (request != null) {
-                partition.open();
+            if (request != null && partition.needsOpening()) {
+                if (hasTime(request)) {
+                    partition.open();
+                } else {
+                    filling = true;
+                    continue;
+                }
             }
             if (first == null && partition.hasRecords()) {
                 first = partition;
@@ -181,6 +187,18 @@ final class Fetcher {
         if (request != null && (wait == Wait.OVER || (!filling && (failed || isDue(request.body(), held))))) {
             answer(request);
         }
+    }
+
+    /** Whether a further read may be opened in this turn. Otherwise the partitions get another look in the next slice. */
+    private boolean hasTime(Request<FetchRequestData> fetch) {
+        if (fetch.isLarge() && !awaitsSlice && fetch.slice().isOver()) {
+            awaitsSlice = true;
+            fetch.slice().awaitNext(() -> {
+                awaitsSlice = false;
+                advance();
+            });
+        }
+        return !awaitsSlice;
     }
 
     private boolean isDue(FetchRequestData asked, boolean held) {

@@ -52,6 +52,7 @@ final class ListOffsets {
 
     void serve(Request<ListOffsetsRequestData> request) {
         Steps.fewAtOnce(
+                request,
                 request.body().topics(),
                 new Answer(request)::serve,
                 topics -> request.answer(new ListOffsetsResponseData().setTopics(topics)));
@@ -85,6 +86,7 @@ final class ListOffsets {
             request.<Boolean>enterWithinQuota(
                     Actions.findOffset(topic.name()),
                     (grant, done) -> Steps.<Lookup, Boolean>allAtOnce(
+                            request,
                             lookups,
                             (lookup, found) -> lookup.start(grant, () -> found.accept(true)),
                             all -> done.accept(new Result.Ok<>(true))),

@@ -2,6 +2,7 @@
 package io.quorate.kafka.fetch;
 
 import io.quorate.kafka.topics.Brokers;
+import io.quorate.kafka.wire.KeyedRows;
 import io.quorate.kafka.wire.Request;
 import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.GenerationEnd;
@@ -34,9 +35,13 @@ final class OffsetForLeaderEpoch {
 
     static void serve(Request<OffsetForLeaderEpochRequestData> request) {
         Steps.<OffsetForLeaderTopic, OffsetForLeaderTopicResult>fewAtOnce(
-                List.copyOf(request.body().topics()), (topic, then) -> serve(request, topic, then), topics -> {
+                request, List.copyOf(request.body().topics()), (topic, then) -> serve(request, topic, then), topics -> {
                     OffsetForLeaderEpochResponseData response = new OffsetForLeaderEpochResponseData();
-                    topics.forEach(response.topics()::add);
+                    KeyedRows.fillByName(
+                            response.topics(),
+                            topics,
+                            OffsetForLeaderTopicResult::topic,
+                            OffsetForLeaderTopicResult::setTopic);
                     request.answer(response);
                 });
     }
@@ -50,6 +55,7 @@ final class OffsetForLeaderEpoch {
         request.<List<EpochEndOffset>>enterWithinQuota(
                 Actions.findOffset(topic.topic()),
                 (grant, done) -> Steps.<OffsetForLeaderPartition, EpochEndOffset>allAtOnce(
+                        request,
                         topic.partitions(),
                         (asked, found) ->
                                 find(grant.node(), new TopicPartition(topic.topic(), asked.partition()), asked, found),

@@ -31,23 +31,27 @@ final class AllowedTopics {
             Set<String> topics,
             Function<Set<String>, Grant.Work<T>> work,
             BiConsumer<Set<String>, Result<T>> then) {
-        request.enter(action.apply(topics.stream()), work.apply(topics), first -> {
-            if (!deniesTopic(first)) {
-                then.accept(topics, first);
-                return;
-            }
-            Set<String> allowed = new LinkedHashSet<>(topics);
-            Steps.<String, Boolean>fewAtOnce(
-                    List.copyOf(topics),
-                    (topic, done) -> request.<Boolean>enter(
-                            action.apply(Stream.of(topic)),
-                            (grant, answer) -> answer.accept(new Result.Ok<>(true)),
-                            verdict -> done.accept(deniesTopic(verdict) && allowed.remove(topic))),
-                    asked -> request.enter(
-                            action.apply(allowed.stream()),
-                            work.apply(allowed),
-                            result -> then.accept(allowed, result)));
-        });
+        Grant.Work<T> whole = work.apply(topics);
+        Steps.apart(
+                request,
+                () -> request.enter(action.apply(topics.stream()), whole, first -> {
+                    if (!deniesTopic(first)) {
+                        Steps.apart(request, () -> then.accept(topics, first));
+                        return;
+                    }
+                    Set<String> allowed = new LinkedHashSet<>(topics);
+                    Steps.<String, Boolean>fewAtOnce(
+                            request,
+                            List.copyOf(topics),
+                            (topic, done) -> request.<Boolean>enter(
+                                    action.apply(Stream.of(topic)),
+                                    (grant, answer) -> answer.accept(new Result.Ok<>(true)),
+                                    verdict -> done.accept(deniesTopic(verdict) && allowed.remove(topic))),
+                            asked -> request.enter(
+                                    action.apply(allowed.stream()),
+                                    work.apply(allowed),
+                                    result -> then.accept(allowed, result)));
+                }));
     }
 
     private static boolean deniesTopic(Result<?> result) {

@@ -107,6 +107,7 @@ final class ClassicMembers {
                 request,
                 Actions.leave(body.groupId()),
                 (groups, answer) -> Steps.<MemberIdentity, MemberResponse>fewAtOnce(
+                        request,
                         members,
                         (member, done) -> groups.leave(
                                 sender(body.groupId(), member.memberId(), member.groupInstanceId()),

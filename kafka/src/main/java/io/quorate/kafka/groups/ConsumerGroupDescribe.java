@@ -32,6 +32,7 @@ record ConsumerGroupDescribe(TopicIds ids) {
 
     void serve(Request<ConsumerGroupDescribeRequestData> request) {
         GroupAdministration.<DescribedGroup>forEachGroup(
+                request,
                 request.body().groupIds(),
                 (group, done) -> describe(request, group, done),
                 ConsumerGroupDescribe::refused,

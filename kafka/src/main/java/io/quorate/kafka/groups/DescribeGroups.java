@@ -41,6 +41,7 @@ final class DescribeGroups {
 
     static void serve(Request<DescribeGroupsRequestData> request) {
         GroupAdministration.<DescribedGroup>forEachGroup(
+                request,
                 request.body().groups(),
                 (group, done) -> describe(request, group, done),
                 (group, refusal) -> refused(group, refusal, request.version()),

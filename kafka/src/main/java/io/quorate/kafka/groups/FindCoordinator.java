@@ -40,6 +40,7 @@ final class FindCoordinator {
         FindCoordinatorRequestData body = request.body();
         boolean batched = request.version() >= BATCHES;
         GroupAdministration.<Coordinator>forEachGroup(
+                request,
                 batched ? body.coordinatorKeys() : List.of(body.key()),
                 (key, done) -> find(request, key, done),
                 FindCoordinator::refused,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.groups;
 
+import io.quorate.kafka.wire.KeyedRows;
 import io.quorate.kafka.wire.Request;
 import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.ClassicGroupApi;
@@ -81,6 +82,7 @@ final class GroupAdministration {
                 .setErrorCode(ClassicErrors.of(refusal).code())
                 .setErrorMessage(request.version() >= MESSAGES ? refusal.message() : null);
         GroupAdministration.<DeletableGroupResult>forEachGroup(
+                request,
                 request.body().groupsNames(),
                 (group, done) -> request.<Boolean>enter(
                         Actions.deleteGroup(group),
@@ -92,25 +94,29 @@ final class GroupAdministration {
                 refused,
                 results -> {
                     DeleteGroupsResponseData response = new DeleteGroupsResponseData();
-                    results.forEach(response.results()::add);
+                    KeyedRows.fillByName(
+                            response.results(),
+                            results,
+                            DeletableGroupResult::groupId,
+                            DeletableGroupResult::setGroupId);
                     request.answer(response);
                 });
     }
 
     /** Serves each group once, however often it is named. So an answer is no larger than the coordinators' state. */
     static <T> void forEachGroup(
+            Request<?> request,
             List<String> named,
             BiConsumer<String, Consumer<T>> step,
             BiFunction<String, Refusal, T> refused,
             Consumer<List<T>> then) {
         List<String> groups = named.stream().distinct().toList();
         if (groups.size() <= MAX_GROUPS) {
-            Steps.fewAtOnce(groups, step, then);
+            Steps.fewAtOnce(request, groups, step, then);
         } else {
             Refusal tooMany =
                     Refusal.of(Reason.INVALID_ARGUMENT, "name up to " + MAX_GROUPS + " groups, not " + groups.size());
-            then.accept(
-                    groups.stream().map(group -> refused.apply(group, tooMany)).toList());
+            Steps.fewAtOnce(request, groups, (group, done) -> done.accept(refused.apply(group, tooMany)), then);
         }
     }
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.groups;
 
+import io.quorate.kafka.wire.KeyedRows;
 import io.quorate.kafka.wire.Request;
 import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Refusal;
@@ -8,6 +9,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.door.Door;
 import io.quorate.node.door.access.Actions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -31,6 +33,7 @@ record OffsetDelete(Door door) {
     void serve(Request<OffsetDeleteRequestData> request) {
         List<OffsetDeleteRequestTopic> topics = List.copyOf(request.body().topics());
         Steps.<OffsetDeleteRequestTopic, Errors>fewAtOnce(
+                request,
                 topics,
                 (topic, done) -> delete(request, topic, done),
                 errors -> request.answer(errors.stream()
@@ -64,10 +67,11 @@ record OffsetDelete(Door door) {
     }
 
     private OffsetDeleteResponseData response(List<OffsetDeleteRequestTopic> topics, List<Errors> errors) {
-        OffsetDeleteResponseData response = new OffsetDeleteResponseData();
+        List<OffsetDeleteResponseTopic> rows = new ArrayList<>();
         for (int at = 0; at < topics.size(); at++) {
             String name = topics.get(at).name();
             OffsetDeleteResponseTopic answered = new OffsetDeleteResponseTopic().setName(name);
+            List<OffsetDeleteResponsePartition> partitions = new ArrayList<>();
             for (OffsetDeleteRequestPartition partition : topics.get(at).partitions()) {
                 int number = partition.partitionIndex();
                 boolean exists = door.topology()
@@ -75,13 +79,20 @@ record OffsetDelete(Door door) {
                         .isPresent();
                 Errors error =
                         errors.get(at) == Errors.NONE && !exists ? Errors.UNKNOWN_TOPIC_OR_PARTITION : errors.get(at);
-                answered.partitions()
-                        .add(new OffsetDeleteResponsePartition()
-                                .setPartitionIndex(number)
-                                .setErrorCode(error.code()));
+                partitions.add(new OffsetDeleteResponsePartition()
+                        .setPartitionIndex(number)
+                        .setErrorCode(error.code()));
             }
-            response.topics().add(answered);
+            KeyedRows.fillByNumber(
+                    answered.partitions(),
+                    partitions,
+                    OffsetDeleteResponsePartition::partitionIndex,
+                    OffsetDeleteResponsePartition::setPartitionIndex);
+            rows.add(answered);
         }
+        OffsetDeleteResponseData response = new OffsetDeleteResponseData();
+        KeyedRows.fillByName(
+                response.topics(), rows, OffsetDeleteResponseTopic::name, OffsetDeleteResponseTopic::setName);
         return response;
     }
 }

@@ -53,6 +53,7 @@ record OffsetFetch(Door door, NamedTopics names) {
                         .flatMap(group -> topicsOf(group).stream())
                         .map(OffsetFetchRequestTopics::topicId),
                 () -> GroupAdministration.<OffsetFetchResponseGroup>forEachGroup(
+                        request,
                         List.copyOf(asked.keySet()),
                         (group, done) -> fetch(request, Objects.requireNonNull(asked.get(group)), done),
                         OffsetFetch::refused,

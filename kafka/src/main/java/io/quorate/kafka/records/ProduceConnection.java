@@ -4,7 +4,9 @@ package io.quorate.kafka.records;
 import io.quorate.kafka.topics.Brokers;
 import io.quorate.kafka.topics.TopicIds;
 import io.quorate.kafka.wire.Connection;
+import io.quorate.kafka.wire.KeyedRows;
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Budget;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.Topology;
@@ -12,6 +14,7 @@ import io.quorate.node.door.stream.AppendSession;
 import io.quorate.node.door.stream.OpenStreams;
 import io.quorate.node.seam.EventLoop;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -44,6 +47,9 @@ final class ProduceConnection {
     /** A waiting batch notices a raised quota after this time at the latest. */
     private static final long MAX_RETRY_MILLIS = 250;
 
+    /** The batches of a large request start this many at a time, like those of several requests. */
+    private static final int BATCHES_PER_TURN = 1_000;
+
     private final Connection connection;
     private final EventLoop loop;
     private final TopicIds ids;
@@ -55,6 +61,9 @@ final class ProduceConnection {
     private final Consumer<ProduceAnswer> onComplete = this::onComplete;
     private final Runnable settle;
     private boolean settleScheduled;
+
+    /** Starts further batches of a large request; null unless they wait for stalled lanes. */
+    private @Nullable Runnable whenNoneStalls;
 
     /** Ends the pause of the connection; null unless a lane is stalled. */
     private @Nullable Runnable resume;
@@ -110,10 +119,13 @@ final class ProduceConnection {
         ProduceAnswer answer = new ProduceAnswer(request, brokers, nanoTime(), onComplete);
         boolean byId = request.version() >= ProduceAnswer.FIRST_VERSION_WITH_IDS;
         Topology groupIds = byId ? connection.door().topology().orElse(null) : null;
+        List<TopicProduceResponse> rows =
+                new ArrayList<>(request.body().topicData().size());
+        List<Runnable> postponed = new ArrayList<>(0);
         for (TopicProduceData topic : request.body().topicData()) {
             TopicProduceResponse results =
                     new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
-            answer.response.responses().add(results);
+            rows.add(results);
             Optional<String> name = byId ? ids.topicOf(topic.topicId()) : Optional.of(topic.name());
             Optional<ProduceFailure> ofTopic = name.isEmpty()
                     ? unknownId(current)
@@ -121,21 +133,59 @@ final class ProduceConnection {
             for (PartitionProduceData data : topic.partitionData()) {
                 PartitionProduceResponse result = new PartitionProduceResponse().setIndex(data.index());
                 results.partitionResponses().add(result);
-                Optional<ProduceFailure> failure =
-                        ofTopic.isPresent() ? ofTopic : ProducePayloads.check(data.records());
-                if (failure.isPresent()) {
-                    answer.fail(result, failure.get());
+                if (ofTopic.isPresent()) {
+                    answer.fail(result, ofTopic.get());
+                    continue;
+                }
+                long groupId = groupIds == null ? 0 : groupIds.groupIdOf(name.get(), data.index());
+                TopicPartition partition = new TopicPartition(name.get(), data.index(), groupId);
+                if (request.isLarge()) {
+                    postponed.add(() -> append(partition, data, answer, result));
                 } else {
-                    long groupId = groupIds == null ? 0 : groupIds.groupIdOf(name.get(), data.index());
-                    answer.countUp();
-                    ProducePayloads.Taken batch = ProducePayloads.take(data.records());
-                    append(
-                            new TopicPartition(name.get(), data.index(), groupId),
-                            new ProduceBatch(batch.payload(), batch.verified(), answer, result));
+                    append(partition, data, answer, result);
                 }
             }
         }
-        answer.countDown();
+        KeyedRows.fillByName(
+                answer.response.responses(), rows, TopicProduceResponse::name, TopicProduceResponse::setName);
+        if (postponed.isEmpty()) {
+            answer.countDown();
+            return;
+        }
+        // The batches of the next request must not overtake these.
+        Runnable resumeAfterAll = connection.pause();
+        appendSome(request, postponed, () -> {
+            answer.countDown();
+            resumeAfterAll.run();
+        });
+    }
+
+    private void appendSome(Request<?> request, List<Runnable> batches, Runnable then) {
+        Steps.apart(request, () -> {
+            int count = Math.min(batches.size(), BATCHES_PER_TURN);
+            batches.subList(0, count).forEach(Runnable::run);
+            if (count == batches.size()) {
+                then.run();
+            } else {
+                whenNoneStalls = () -> appendSome(request, batches.subList(count, batches.size()), then);
+                settleSoon();
+            }
+        });
+    }
+
+    private void append(
+            TopicPartition partition,
+            PartitionProduceData data,
+            ProduceAnswer answer,
+            PartitionProduceResponse result) {
+        Optional<ProduceFailure> failure = ProducePayloads.check(data.records());
+        if (failure.isPresent()) {
+            answer.fail(result, failure.get());
+        } else if (!connection.isClosed()) {
+            answer.countUp();
+            ProducePayloads.Taken batch = ProducePayloads.take(data.records());
+            append(partition, new ProduceBatch(batch.payload(), batch.verified(), answer, result));
+        }
     }
 
     private static Optional<ProduceFailure> unknownId(boolean current) {
@@ -237,6 +287,11 @@ final class ProduceConnection {
         }
         while (!complete.isEmpty()) {
             complete.remove().send();
+        }
+        Runnable further = whenNoneStalls;
+        if (further != null && stalled.isEmpty()) {
+            whenNoneStalls = null;
+            further.run();
         }
         Runnable paused = resume;
         if (paused != null && stalled.isEmpty()) {

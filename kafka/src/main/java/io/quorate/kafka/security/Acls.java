@@ -129,30 +129,33 @@ record Acls(Protocol.Host host) {
         openToChange(
                 request,
                 "CreateAcls",
-                access -> add(access, wantedIn(request.body(), response), () -> request.answer(response)),
+                access -> {
+                    List<Wanted> wanted = new ArrayList<>();
+                    Steps.each(
+                            request,
+                            request.body().creations(),
+                            acl -> response.results().add(check(acl, wanted)),
+                            () -> add(access, wanted, () -> request.answer(response)));
+                },
                 refuseAll);
     }
 
-    /** Gives each creation its result, and returns the valid ones. */
-    private static List<Wanted> wantedIn(CreateAclsRequestData asked, CreateAclsResponseData response) {
-        List<Wanted> wanted = new ArrayList<>();
-        for (AclCreation acl : asked.creations()) {
-            AclCreationResult result = new AclCreationResult().setErrorMessage(null);
-            response.results().add(result);
-            new Binding(
-                            acl.resourceType(),
-                            acl.resourceName(),
-                            acl.resourcePatternType(),
-                            acl.principal(),
-                            acl.host(),
-                            acl.operation(),
-                            acl.permissionType())
-                    .toRule()
-                    .ifOkOrElse(
-                            rule -> wanted.add(new Wanted(rule, failure -> failed(result, failure))),
-                            refusal -> failed(result, Failure.of(refusal)));
-        }
-        return wanted;
+    /** Returns the result of a creation, and adds its rule to {@code wanted} if it is valid. */
+    private static AclCreationResult check(AclCreation acl, List<Wanted> wanted) {
+        AclCreationResult result = new AclCreationResult().setErrorMessage(null);
+        new Binding(
+                        acl.resourceType(),
+                        acl.resourceName(),
+                        acl.resourcePatternType(),
+                        acl.principal(),
+                        acl.host(),
+                        acl.operation(),
+                        acl.permissionType())
+                .toRule()
+                .ifOkOrElse(
+                        rule -> wanted.add(new Wanted(rule, failure -> failed(result, failure))),
+                        refusal -> failed(result, Failure.of(refusal)));
+        return result;
     }
 
     private static AclCreationResult failed(AclCreationResult result, Failure failure) {

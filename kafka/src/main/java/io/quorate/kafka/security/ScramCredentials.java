@@ -41,10 +41,13 @@ record ScramCredentials(Protocol.Host host) {
                                     .filter(user -> !user.passwords().isEmpty())
                                     .map(User::name)
                             : asked.stream().map(UserName::name).distinct();
-                    request.answer(new DescribeUserScramCredentialsResponseData()
-                            .setErrorMessage(null)
-                            .setResults(
-                                    names.map(name -> described(access, name)).toList()));
+                    DescribeUserScramCredentialsResponseData response =
+                            new DescribeUserScramCredentialsResponseData().setErrorMessage(null);
+                    Steps.each(
+                            request,
+                            names.toList(),
+                            name -> response.results().add(described(access, name)),
+                            () -> request.answer(response));
                 },
                 failure -> request.answer(new DescribeUserScramCredentialsResponseData()
                         .setErrorCode(failure.code())

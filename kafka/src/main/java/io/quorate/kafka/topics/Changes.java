@@ -59,9 +59,12 @@ final class Changes {
     /** Serves one topic after the other, so each new one is placed with regard to those before it. */
     <T> void forEach(Iterable<T> topics, Function<T, ?> key, BiConsumer<Item<T>, Runnable> step, Runnable then) {
         Map<Object, Item<T>> items = new LinkedHashMap<>();
-        topics.forEach(topic ->
-                items.merge(key.apply(topic), new Item<>(topic, false), (first, next) -> new Item<>(topic, true)));
-        Steps.inTurn(lookup.request(), items.values(), step, then);
+        Steps.each(
+                lookup.request(),
+                topics,
+                topic -> items.merge(
+                        key.apply(topic), new Item<>(topic, false), (first, next) -> new Item<>(topic, true)),
+                () -> Steps.inTurn(lookup.request(), items.values(), step, then));
     }
 
     /** Whether this node has every change that was acknowledged before the request. */

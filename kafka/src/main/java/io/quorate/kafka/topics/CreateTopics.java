@@ -3,6 +3,7 @@ package io.quorate.kafka.topics;
 
 import io.quorate.kafka.admin.ConfigValue;
 import io.quorate.kafka.admin.TopicConfigs;
+import io.quorate.kafka.wire.KeyedRows;
 import io.quorate.kafka.wire.Request;
 import io.quorate.node.api.ClusterSettings;
 import io.quorate.node.api.Result;
@@ -15,6 +16,7 @@ import io.quorate.node.protocol.port.Protocol;
 import io.quorate.v1.CreateTopicRequest;
 import io.quorate.v1.Topic;
 import io.quorate.v1.TopicServiceGrpc;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +52,7 @@ final class CreateTopics {
 
     void serve(Request<CreateTopicsRequestData> request) {
         CreateTopicsRequestData body = request.body();
-        CreateTopicsResponseData response = new CreateTopicsResponseData();
+        List<CreatableTopicResult> rows = new ArrayList<>();
         Changes.open(
                 host,
                 request,
@@ -60,10 +62,15 @@ final class CreateTopics {
                         body.topics(),
                         CreatableTopic::name,
                         (item, next) -> create(changes, item, body.validateOnly(), row -> {
-                            response.topics().add(row.setName(item.asked().name()));
+                            rows.add(row.setName(item.asked().name()));
                             next.run();
                         }),
-                        () -> request.answer(response)));
+                        () -> {
+                            CreateTopicsResponseData response = new CreateTopicsResponseData();
+                            KeyedRows.fillByName(
+                                    response.topics(), rows, CreatableTopicResult::name, CreatableTopicResult::setName);
+                            request.answer(response);
+                        }));
     }
 
     private void create(

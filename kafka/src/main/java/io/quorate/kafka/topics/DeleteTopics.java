@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.topics;
 
+import io.quorate.kafka.wire.KeyedRows;
 import io.quorate.kafka.wire.Request;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.door.access.Right;
 import io.quorate.node.protocol.port.Protocol;
 import io.quorate.v1.DeleteTopicRequest;
 import io.quorate.v1.TopicServiceGrpc;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
@@ -37,7 +38,7 @@ final class DeleteTopics {
                         body.topicNames().stream().map(name -> new DeleteTopicState().setName(name)),
                         body.topics().stream())
                 .toList();
-        DeleteTopicsResponseData response = new DeleteTopicsResponseData();
+        List<DeletableTopicResult> rows = new ArrayList<>();
         Changes.open(
                 host,
                 request,
@@ -45,12 +46,21 @@ final class DeleteTopics {
                 body.timeoutMs(),
                 changes -> changes.forEach(
                         topics,
-                        Function.identity(),
+                        // Unlike the topic, this key has an order, which keeps a hash map fast.
+                        topic -> topic.topicId() + (topic.name() == null ? "" : " " + topic.name()),
                         (item, next) -> delete(changes, item, row -> {
-                            response.responses().add(row);
+                            rows.add(row);
                             next.run();
                         }),
-                        () -> request.answer(response)));
+                        () -> {
+                            DeleteTopicsResponseData response = new DeleteTopicsResponseData();
+                            KeyedRows.fillByName(
+                                    response.responses(),
+                                    rows,
+                                    DeletableTopicResult::name,
+                                    DeletableTopicResult::setName);
+                            request.answer(response);
+                        }));
     }
 
     private void delete(Changes changes, Changes.Item<DeleteTopicState> item, Consumer<DeletableTopicResult> answer) {

@@ -2,7 +2,9 @@
 package io.quorate.kafka.topics;
 
 import io.quorate.kafka.topics.Brokers.Broker;
+import io.quorate.kafka.wire.KeyedRows;
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.Topology;
@@ -119,8 +121,7 @@ final class Metadata {
                             topic -> topic.isById() ? ids.topicOf(topic.id()).isEmpty() : !lookup.knows(topic.name()));
             lookup.catchUp(lacksTopic, isCurrent -> {
                 current = isCurrent;
-                asked.forEach(this::check);
-                createMissing();
+                Steps.each(request, asked, this::check, this::createMissing);
             });
         }
 
@@ -220,16 +221,17 @@ final class Metadata {
                 response.setClusterAuthorizedOperations(AuthorizedOperations.onCluster(lookup.grant()));
             }
             PartitionRows partitions = new PartitionRows(request.version(), inContact(), listed);
+            List<MetadataResponseTopic> rows = new ArrayList<>();
             for (TopicView topic : topics) {
                 // The topic may have appeared during the wait.
                 errors.remove(allowed.get(topic.name()));
-                response.topics().add(row(topic).setPartitions(partitions.of(topic.partitions())));
+                rows.add(row(topic).setPartitions(partitions.of(topic.partitions())));
             }
-            errors.forEach((topic, error) -> response.topics()
-                    .add(new MetadataResponseTopic()
-                            .setName(topic.isById() ? null : topic.name())
-                            .setTopicId(topic.id())
-                            .setErrorCode(error.code())));
+            errors.forEach((topic, error) -> rows.add(new MetadataResponseTopic()
+                    .setName(topic.isById() ? null : topic.name())
+                    .setTopicId(topic.id())
+                    .setErrorCode(error.code())));
+            KeyedRows.fillByName(response.topics(), rows, MetadataResponseTopic::name, MetadataResponseTopic::setName);
             addresses.onListed(listed, request.connection().origin());
             request.answer(response);
         }

@@ -47,9 +47,11 @@ public final class Apis {
             if (type.lowestSupportedVersion() <= type.highestSupportedVersion(true)) {
                 typeOfRequest.put(type.newRequest().getClass(), type);
                 type.newResponse();
+                KeyedList.of(type);
             }
         }
-        // The first answer would load the responses and an exception for each of Kafka's errors, on the event loop.
+        // The first answer would load the responses, the keyed lists and an exception for each of Kafka's errors, on
+        // the event loop.
         Errors.forCode((short) 0);
         add(ApiVersionsRequestData.class, 0, 5, this::listVersions);
     }

@@ -228,6 +228,11 @@ public final class Connection {
         }
     }
 
+    /** Runs a step of a long request in a later turn of the loop, even if the client has gone. It needs a login. */
+    void later(Runnable step) {
+        caller.orElseThrow().pace().later(() -> guard(step));
+    }
+
     /** Starts no more requests, and closes once the client has the results of its batches. */
     void finish() {
         finishing = true;
@@ -347,15 +352,21 @@ public final class Connection {
         Request<?> request = new Request<>(
                 this,
                 api,
-                parsed != null
-                        ? parsed
-                        : ParsedRequest.of(api, version, frame.bytes(), loop.clock(), RequestReader.MAX_FIELDS));
+                parsed != null ? parsed : ParsedRequest.of(api, version, frame.bytes(), RequestReader.MAX_FIELDS));
         memory.charge(request.heapBytes() - frame.heapBytes());
         unanswered.add(request);
-        if (api.serves(version)) {
-            request.serve();
-        } else {
+        if (!api.serves(version)) {
             request.answer(all.apis.unsupportedVersion());
+        } else if (request.isLarge()) {
+            Runnable resume = pause();
+            later(() -> {
+                if (!closed) {
+                    request.serve();
+                    resume.run();
+                }
+            });
+        } else {
+            request.serve();
         }
     }
 

@@ -120,7 +120,7 @@ final class ProduceFrames {
         try {
             int maxFields = Math.min(MAX_FIELDS, FREE_FIELDS + bytes.length / BYTES_PER_FIELD);
             Apis.Api<?> api = apis.find(unparsed.key(), unparsed.version());
-            ParsedRequest request = ParsedRequest.of(api, unparsed.version(), bytes, clock, maxFields);
+            ParsedRequest request = ParsedRequest.of(api, unparsed.version(), bytes, maxFields);
             apis.prepare((ProduceRequestData) request.body());
             return new Frame(bytes, request);
         } catch (BadFrameException badOrCostly) {

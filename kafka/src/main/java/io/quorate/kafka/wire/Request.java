@@ -17,13 +17,23 @@ import org.jspecify.annotations.Nullable;
 public final class Request<Q extends ApiMessage> {
     private static final long MIN_PAUSE_MILLIS = 10;
 
+    /** A request with more elements is parsed, served and encoded in three turns of the loop. */
+    private static final int MAX_ELEMENTS_IN_ONE_TURN = 1_024;
+
     final Apis.Api<Q> api;
 
     private final Connection connection;
     private final RequestHeaderData header;
     private final Q body;
     private final long heapBytes;
+    private final boolean large;
     private boolean answered;
+
+    /** Whether the connection may send the answer. */
+    private boolean ready;
+
+    /** Null until a handler asks for it. */
+    private @Nullable Slice slice;
 
     /** Null until the request is answered, and if the client expects no answer. */
     private @Nullable ApiMessage response;
@@ -34,6 +44,7 @@ public final class Request<Q extends ApiMessage> {
         this.header = parsed.header();
         this.body = api.request().cast(parsed.body());
         this.heapBytes = parsed.heapBytes();
+        this.large = parsed.elements() > MAX_ELEMENTS_IN_ONE_TURN && api.needsLogin();
     }
 
     public Q body() {
@@ -61,6 +72,19 @@ public final class Request<Q extends ApiMessage> {
     /** The memory that the request takes until it is answered. */
     public long heapBytes() {
         return heapBytes;
+    }
+
+    /** Whether the request has so many parts that even little work for each needs {@link Steps}. */
+    public boolean isLarge() {
+        return large;
+    }
+
+    /** The time that all parts of this request share. */
+    public Slice slice() {
+        if (slice == null) {
+            slice = new Slice(connection.loop.clock(), connection::later);
+        }
+        return slice;
     }
 
     /** Passes the door with one action. A request may need several, such as one for each topic. */
@@ -101,6 +125,15 @@ public final class Request<Q extends ApiMessage> {
             throw new IllegalStateException(api.type().name + " was answered twice");
         }
         answered = true;
+        if (large) {
+            connection.later(this::send);
+        } else {
+            send();
+        }
+    }
+
+    private void send() {
+        ready = true;
         connection.onAnswered();
     }
 
@@ -109,7 +142,7 @@ public final class Request<Q extends ApiMessage> {
     }
 
     boolean isAnswered() {
-        return answered;
+        return ready;
     }
 
     @Nullable

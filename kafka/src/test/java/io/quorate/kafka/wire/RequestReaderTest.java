@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.wire;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
-import io.quorate.kafka.ManualLoop;
-import io.quorate.node.seam.Clock;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -17,6 +16,10 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -25,23 +28,13 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("The request reader")
 class RequestReaderTest {
     private static final int SEEDS = Integer.getInteger("fuzz.seeds", 20_000);
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-
-    private static final Clock CLOCK = new Clock() {
-        @Override
-        public long nanoTime() {
-            return System.nanoTime();
-        }
-
-        @Override
-        public long currentTimeMillis() {
-            return System.currentTimeMillis();
-        }
-    };
 
     /** Lengths and counts are mostly small, or as large as their type allows. */
     private static final byte[] TELLING_BYTES = {0, 0, 0, 0, 1, 1, 2, 3, 0x7f, -1, -1};
@@ -49,6 +42,8 @@ class RequestReaderTest {
     @Test
     @DisplayName("reads random bytes as any request or refuses them, and takes little memory either way")
     void anyBytes() {
+        // Like a node, it loads the classes first.
+        new Apis();
         List<ApiMessageType> apis = Arrays.stream(ApiMessageType.values())
                 .filter(api -> api.lowestSupportedVersion() <= api.highestSupportedVersion(true))
                 .toList();
@@ -61,11 +56,11 @@ class RequestReaderTest {
             for (int i = 0; i < frame.length; i++) {
                 frame[i] = TELLING_BYTES[random.nextInt(TELLING_BYTES.length)];
             }
-            ApiMessage request = api.newRequest();
+            api.newRequest();
             long before = THREADS.getCurrentThreadAllocatedBytes();
 
             try {
-                new RequestReader(frame, CLOCK).read(request, version);
+                read(frame, api, version);
             } catch (BadFrameException bad) {
                 refused++;
             }
@@ -78,17 +73,53 @@ class RequestReaderTest {
     }
 
     @Test
-    @DisplayName("refuses an array of 100,000 topics with one name, for which the codec would take minutes")
+    @DisplayName("reads 15,000 topics with one name, for which the codec would take hours")
     void sameKey() {
-        int topics = 100_000;
+        int topics = RequestReader.MAX_LIST_ELEMENTS;
         byte[] frame = ByteBuffer.allocate(12 + topics * (Short.BYTES + Integer.BYTES))
                 .putInt(8, topics)
                 .array();
 
-        BadFrameException refusal = assertThrows(BadFrameException.class, () -> new RequestReader(frame, CLOCK)
-                .read(new ProduceRequestData(), (short) 3));
+        ProduceRequestData request = (ProduceRequestData) read(frame, ApiMessageType.PRODUCE, (short) 3);
 
-        assertTrue(refusal.getMessage().contains("250 ms"), refusal.getMessage());
+        assertEquals(topics, request.topicData().size());
+    }
+
+    @ParameterizedTest(name = "version {0}")
+    @ValueSource(shorts = {2, 7})
+    @DisplayName("gives keyed lists, and those within them, the rows that the codec would")
+    void keyedLists(short version) {
+        CreateTopicsRequestData request =
+                new CreateTopicsRequestData().setTimeoutMs(7).setValidateOnly(true);
+        for (int number = 0; number < 20; number++) {
+            CreatableTopic topic =
+                    new CreatableTopic().setName("t" + number % 15).setNumPartitions(number);
+            for (int row = 0; row < number; row++) {
+                topic.configs()
+                        .add(new CreatableTopicConfig().setName("c" + row).setValue("v"));
+                if (number % 2 == 0) {
+                    topic.assignments()
+                            .add(new CreatableReplicaAssignment()
+                                    .setPartitionIndex(row)
+                                    .setBrokerIds(List.of(1, row)));
+                }
+            }
+            request.topics().add(topic);
+        }
+        byte[] frame = bytesOf(request, version);
+
+        assertArrayEquals(frame, bytesOf(read(frame, ApiMessageType.CREATE_TOPICS, version), version));
+    }
+
+    private static ApiMessage read(byte[] frame, ApiMessageType api, short version) {
+        return new RequestReader(frame, RequestReader.MAX_FIELDS).read(api, version);
+    }
+
+    private static byte[] bytesOf(ApiMessage request, short version) {
+        ObjectSerializationCache cache = new ObjectSerializationCache();
+        ByteBuffer frame = ByteBuffer.allocate(request.size(cache, version));
+        request.write(new ByteBufferAccessor(frame), cache, version);
+        return frame.array();
     }
 
     /** Writes and reads a request for 2,000 topics. */
@@ -96,10 +127,7 @@ class RequestReaderTest {
         short version = 12;
         MetadataRequestData request = new MetadataRequestData()
                 .setTopics(IntStream.range(0, 2_000).mapToObj(topic).toList());
-        ObjectSerializationCache cache = new ObjectSerializationCache();
-        ByteBuffer frame = ByteBuffer.allocate(request.size(cache, version));
-        request.write(new ByteBufferAccessor(frame), cache, version);
-        return new RequestReader(frame.array(), new ManualLoop()).read(new MetadataRequestData(), version);
+        return (MetadataRequestData) read(bytesOf(request, version), ApiMessageType.METADATA, version);
     }
 
     private static MetadataRequestTopic withSameHash(int number) {
@@ -131,9 +159,10 @@ class RequestReaderTest {
                 .putInt(topics)
                 .array();
 
-        BadFrameException refusal = assertThrows(BadFrameException.class, () -> new RequestReader(frame, CLOCK)
-                .read(new MetadataRequestData(), (short) 1));
+        BadFrameException refusal =
+                assertThrows(BadFrameException.class, () -> read(frame, ApiMessageType.METADATA, (short) 1));
 
-        assertTrue(refusal.getMessage().contains(String.valueOf(RequestReader.MAX_FIELDS)), refusal.getMessage());
+        assertTrue(
+                refusal.getMessage().contains(String.valueOf(RequestReader.MAX_LIST_ELEMENTS)), refusal.getMessage());
     }
 }

@@ -3,6 +3,8 @@ package io.quorate.kafka.wire;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.kafka.ManualLoop;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +14,9 @@ import org.junit.jupiter.api.Test;
 
 @DisplayName("The parts of a request")
 class StepsTest {
+    private final ManualLoop time = new ManualLoop();
+    private final ArrayDeque<Runnable> laterTurns = new ArrayDeque<>();
+    private final Slice slice = new Slice(time, laterTurns::add);
     private final List<Integer> parts = IntStream.range(0, 100).boxed().toList();
     private final ArrayDeque<Runnable> running = new ArrayDeque<>();
     private final List<List<Integer>> answers = new ArrayList<>();
@@ -19,7 +24,8 @@ class StepsTest {
     @Test
     @DisplayName("run a few at once, and are answered once and in their order even if the last one ends first")
     void few() {
-        Steps.<Integer, Integer>fewAtOnce(parts, (part, done) -> running.add(() -> done.accept(part)), answers::add);
+        Steps.<Integer, Integer>gather(
+                slice, parts, 32, (part, done) -> running.add(() -> done.accept(part)), answers::add);
         assertEquals(32, running.size());
 
         while (!running.isEmpty()) {
@@ -32,8 +38,30 @@ class StepsTest {
     @Test
     @DisplayName("are answered at once if there are none")
     void none() {
-        Steps.<Integer, Integer>allAtOnce(List.of(), (part, done) -> {}, answers::add);
+        Steps.<Integer, Integer>gather(slice, List.of(), 32, (part, done) -> {}, answers::add);
 
         assertEquals(List.of(List.of()), answers);
+    }
+
+    @Test
+    @DisplayName("go on in later turns when their slice is over, and are answered once")
+    void slices() {
+        Steps.<Integer, Integer>gather(
+                slice,
+                parts,
+                32,
+                (part, done) -> {
+                    time.advance(Duration.ofNanos(Slice.NANOS / 10));
+                    done.accept(part);
+                },
+                answers::add);
+
+        int turns = 1;
+        for (; !laterTurns.isEmpty(); turns++) {
+            laterTurns.remove().run();
+        }
+
+        assertEquals(10, turns);
+        assertEquals(List.of(parts), answers);
     }
 }
