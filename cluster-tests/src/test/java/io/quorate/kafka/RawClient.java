@@ -111,6 +111,13 @@ public final class RawClient implements AutoCloseable {
         return frameOf(headerOf(request, version), request);
     }
 
+    /** The same for the first request of another connection. */
+    public static byte[] firstFrameOf(ApiMessage request, int version) {
+        return frameOf(
+                new RequestHeaderData().setRequestApiKey(request.apiKey()).setRequestApiVersion((short) version),
+                request);
+    }
+
     /** Reads the response to the oldest unanswered request. */
     public <R extends ApiMessage> R receive(Class<R> type) {
         RequestHeaderData sent = unanswered.remove();
