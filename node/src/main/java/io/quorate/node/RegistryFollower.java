@@ -105,6 +105,7 @@ final class RegistryFollower implements MetadataService.Listener {
     /** Looks at all partitions again, because the replicas without a log have waited for this. */
     void onRegistryCurrent() {
         earlier.registryIsCurrent();
+        replicas.onRegistryCurrent();
         followed.clear();
         onRegistryChanged();
     }

@@ -34,8 +34,12 @@ sealed interface HostingState {
      */
     record Unusable(String reason, boolean isRetried) implements HostingState {}
 
-    /** There is no log, because this tenure is over. The registry is replaying old changes after a restart. */
-    record Over() implements HostingState {}
+    /**
+     * There is no log, because this tenure is over.
+     *
+     * @param failure empty while the registry may be replaying old changes after a restart
+     */
+    record Over(String failure) implements HostingState {}
 
     /** The log is still being opened, but is not wanted any more. It is closed as soon as it is open. */
     record Abandoned() implements HostingState {}

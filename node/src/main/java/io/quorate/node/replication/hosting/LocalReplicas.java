@@ -4,6 +4,7 @@ package io.quorate.node.replication.hosting;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
@@ -90,6 +91,7 @@ public final class LocalReplicas {
     private int openingOrClosing;
 
     private boolean stopped;
+    private boolean isRegistryCurrent;
     private boolean recycling = true;
     private Runnable onStopped = () -> {};
 
@@ -220,7 +222,7 @@ public final class LocalReplicas {
             openingOrClosing++;
             onClosed(slot);
         } else {
-            slot.state = new HostingState.Over();
+            slot.state = new HostingState.Over("");
         }
         stoppedIfNothingIsOpen();
     }
@@ -498,6 +500,25 @@ public final class LocalReplicas {
         }
     }
 
+    /** The registry has replayed all changes that this node had applied before its start. */
+    public void onRegistryCurrent() {
+        isRegistryCurrent = true;
+    }
+
+    /** After a restore, the registry can be from an older copy than this disk. A group must not count on this replica. */
+    private void failIfOver(ReplicaSlot slot) {
+        if (isRegistryCurrent
+                && slot.state instanceof HostingState.Over over
+                && over.failure().isEmpty()
+                && slot.wanted.target().voters().size() > 1) {
+            String why = "this node had given up the replica before its directory was copied, and the cluster has gone"
+                    + " on from an older copy; move the replica to another node with `quorate topic move`, or "
+                    + DirectoryAdvice.startAnew(context.self().value(), DirectoryAdvice.ITS_DIRECTORY);
+            LOG.error("{} on {}: {}", slot.wanted.name(), context.self(), why);
+            slot.state = new HostingState.Over(why);
+        }
+    }
+
     private void housekeepSlice() {
         if (stopped) {
             return;
@@ -505,6 +526,7 @@ public final class LocalReplicas {
         for (int left = Math.min(HOUSEKEEPING_SLICE, awaitingHousekeeping.size()); left > 0; left--) {
             ReplicaSlot slot = awaitingHousekeeping.remove();
             slot.replica().ifPresent(HostedReplica::housekeep);
+            failIfOver(slot);
             if (slot.countDownToRetry()) {
                 open(slot);
             }

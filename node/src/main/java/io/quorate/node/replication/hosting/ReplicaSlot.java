@@ -53,6 +53,9 @@ final class ReplicaSlot {
         if (state instanceof HostingState.Opening opening) {
             return opening.failure();
         }
+        if (state instanceof HostingState.Over over) {
+            return over.failure();
+        }
         return state instanceof HostingState.Ending ending ? ending.failure() : "";
     }
 

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.TopicPartition;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName(
+        "A node that was copied after a replica had moved away, while the restored registry is from before the move")
+class RestoredMoveTest {
+    private final VirtualCluster cluster = VirtualCluster.started(4);
+    private final VirtualNode newest = cluster.node(3);
+
+    private Optional<ClusterView.GroupView> replicaOn(VirtualNode node) {
+        return node.api().view().localGroups().stream()
+                .filter(group -> group.topic().equals("t"))
+                .findFirst();
+    }
+
+    @Test
+    @DisplayName("reports the replica as failed, and names a cure that works")
+    void reportsIt() {
+        cluster.create("t", 1, 3, 0).value();
+        cluster.append(new TopicPartition("t", 0), VirtualCluster.plain("record"));
+        cluster.run(1_000);
+        List<VirtualNode> older = List.of(cluster.node(1), cluster.node(2), cluster.node(4));
+        List<SimulatedDisk> backups = older.stream().map(VirtualNode::backup).toList();
+        ClusterChange move = new ClusterChange.MovePartition("t", 0, List.of(1, 2, 4));
+        cluster.change(move).value();
+        cluster.await("the replica to leave node 3", () -> replicaOn(newest).isEmpty());
+        cluster.run(1_000);
+        cluster.all().forEach(VirtualNode::kill);
+        newest.restore(newest.backup());
+        older.forEach(node -> node.restore(backups.get(older.indexOf(node))));
+        cluster.all().forEach(VirtualNode::adopt);
+        older.forEach(VirtualNode::start);
+        cluster.awaitReady();
+
+        newest.start();
+
+        cluster.await("node 3 to report the replica", () -> replicaOn(newest).isPresent());
+        String failure = replicaOn(newest).orElseThrow().failure();
+        assertTrue(failure.contains("quorate topic move"), failure);
+        cluster.change(move).value();
+        cluster.await("the failed replica to go", () -> replicaOn(newest).isEmpty());
+    }
+}
