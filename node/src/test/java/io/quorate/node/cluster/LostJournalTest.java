@@ -238,6 +238,8 @@ class LostJournalTest {
         TopicPartition other = cluster.topic("c");
         VirtualCluster.Append lost = fill(cluster, A, B).get(0);
         fill(cluster, other, B);
+        VirtualGroup group = new VirtualGroup(cluster, "billing");
+        group.commit(A, RECORDS).value();
         VirtualNode node = cluster.leader(A);
         node.kill();
         // The journal may have begun its other file since, with a copy of the record.
@@ -254,7 +256,9 @@ class LostJournalTest {
             cluster.run(3_000);
         }
 
+        long kept = VirtualCluster.marks(cluster.leader(A), A).highWatermark();
         ReusedOffsetsTest.assertToldApart(cluster, A, lost);
+        assertEquals(kept, group.committed(A), "a group that has read the lost records goes back");
     }
 
     private static List<String> acceptLoss(Disk disk) {
