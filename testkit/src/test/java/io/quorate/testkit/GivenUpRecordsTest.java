@@ -23,6 +23,7 @@ import io.quorate.client.consumer.TopicPartition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -162,5 +163,24 @@ class GivenUpRecordsTest {
 
         assertEquals(List.of("HELLO", "HELLO", "HELLO"), handled);
         assertEquals(List.of("HELLO"), valuesOf(small));
+    }
+
+    @Test
+    @DisplayName("gives the handler a header without a value as it is, although it copies the arrays")
+    void headerWithoutValue() {
+        List<LogRecord.Header> headers = List.of(LogRecord.Header.withoutValue("trace"));
+        try (Producer producer = client.producer(input, ProducerConfig.DEFAULT)) {
+            producer.send(new LogRecord(Optional.empty(), new byte[0], headers, -1));
+        }
+        List<Boolean> hasValue = new ArrayList<>();
+
+        try (Consumer consumer = open(FailurePolicy.deadLetter(small))) {
+            consumer.run(record -> {
+                hasValue.add(record.received().headers().get(0).hasValue());
+                consumer.stop();
+            });
+        }
+
+        assertEquals(List.of(false), hasValue);
     }
 }

@@ -166,7 +166,7 @@ final class DeadLettersListVerb extends ClientVerb {
 
     private static Map<String, Object> json(LogRecord.Header header) {
         Map<String, Object> object = Json.object("name", header.name());
-        TextBytes.put(object, "value", header.value());
+        TextBytes.put(object, "value", header.hasValue() ? header.value() : null);
         return object;
     }
 }

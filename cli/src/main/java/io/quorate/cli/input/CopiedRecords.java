@@ -35,7 +35,6 @@ final class CopiedRecords implements RecordSource {
     private static final Set<String> COPIED =
             Set.of("partition", "timestampMs", "key", "keyBase64", "value", "valueBase64", "headers");
     private static final Set<String> COPIED_OF_KCAT = Set.of("partition", "ts", "key", "payload", "headers");
-    private static final byte[] EMPTY = {};
 
     private final JsonObjects objects;
     private final Consumer<String> remarks;
@@ -105,7 +104,7 @@ final class CopiedRecords implements RecordSource {
             String name = new String(object.bytesOf(reader.nextString()), UTF_8);
             if (reader.peek() == JsonToken.NULL) {
                 reader.nextNull();
-                return new LogRecord.Header(name, EMPTY);
+                return LogRecord.Header.withoutValue(name);
             }
             require(reader.peek() == JsonToken.STRING, "has a header without a name or a value");
             return new LogRecord.Header(name, object.rawBytesOf(reader.nextString()));
@@ -117,7 +116,8 @@ final class CopiedRecords implements RecordSource {
             if (name == null || (value == null && !values.containsKey("value"))) {
                 throw bad("has a header without a name or a value");
             }
-            return new LogRecord.Header(new String(object.bytesOf(name), UTF_8), value == null ? EMPTY : value);
+            String decoded = new String(object.bytesOf(name), UTF_8);
+            return value == null ? LogRecord.Header.withoutValue(decoded) : new LogRecord.Header(decoded, value);
         }
 
         InputRecord record() {

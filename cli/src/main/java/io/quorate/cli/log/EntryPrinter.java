@@ -170,7 +170,7 @@ final class EntryPrinter implements EntryVisitor {
         List<Object> headers = new ArrayList<>();
         for (RecordHeader header : cursor.headers()) {
             Map<String, Object> one = Json.object("name", header.name());
-            TextBytes.put(one, "value", header.value());
+            TextBytes.put(one, "value", header.hasValue() ? header.value() : null);
             headers.add(one);
         }
         if (!headers.isEmpty()) {

@@ -76,7 +76,7 @@ final class RecordPrinter {
             List<Object> headers = new ArrayList<>();
             for (LogRecord.Header header : record.headers()) {
                 Map<String, Object> one = Json.object("name", header.name());
-                TextBytes.put(one, "value", header.value());
+                TextBytes.put(one, "value", header.hasValue() ? header.value() : null);
                 headers.add(one);
             }
             object.put("headers", headers);

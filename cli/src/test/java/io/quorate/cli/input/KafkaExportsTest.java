@@ -32,7 +32,8 @@ class KafkaExportsTest {
                 .map(record -> record.timestampMillis() + " "
                         + TextBytes.quoted(record.key().orElse(null)) + " " + TextBytes.quoted(record.value()) + " "
                         + record.headers().stream()
-                                .map(header -> header.name() + "=" + TextBytes.quoted(header.value()))
+                                .map(header -> header.name() + "="
+                                        + TextBytes.quoted(header.hasValue() ? header.value() : null))
                                 .toList())
                 .map(line -> line.replace('"', '\''))
                 .toList();
@@ -47,7 +48,7 @@ class KafkaExportsTest {
 
         assertEquals(
                 List.of(
-                        "1700 'k' 'ä\\n' [h='1', h=base64:/w==, none='']",
+                        "1700 'k' 'ä\\n' [h='1', h=base64:/w==, none=null]",
                         "1700 base64:AOg= base64:8J+YgPCfXIA= []",
                         "1700 null null []"),
                 shown(reading));
@@ -64,9 +65,10 @@ class KafkaExportsTest {
     }
 
     @Test
-    @DisplayName("makes an empty header of one that the HTTP API shows without a value")
+    @DisplayName("keeps a header without a value apart from an empty one")
     void headerWithoutValue() {
-        assertEquals(List.of("-1 null 'a' [h='']"), shown(read("{'value':'a','headers':[{'name':'h','value':null}]}")));
+        assertEquals(
+                List.of("-1 null 'a' [h=null]"), shown(read("{'value':'a','headers':[{'name':'h','value':null}]}")));
     }
 
     static Stream<Arguments> lossy() {

@@ -112,8 +112,10 @@ final class Task {
                         received.key().map(byte[]::clone),
                         received.value().clone(),
                         received.headers().stream()
-                                .map(header -> new LogRecord.Header(
-                                        header.name(), header.value().clone()))
+                                .map(header -> header.hasValue()
+                                        ? new LogRecord.Header(
+                                                header.name(), header.value().clone())
+                                        : header)
                                 .toList(),
                         received.hasValue(),
                         received.appendTimeMillis()),
