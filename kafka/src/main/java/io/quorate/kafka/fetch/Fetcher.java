@@ -191,7 +191,7 @@ final class Fetcher {
 
     /** Whether a further read may be opened in this turn. Otherwise the partitions get another look in the next slice. */
     private boolean hasTime(Request<FetchRequestData> fetch) {
-        if (fetch.isLarge() && !awaitsSlice && fetch.slice().isOver()) {
+        if (fetch.isLarge() && !awaitsSlice && fetch.slice().isOverSinceFirstLook()) {
             awaitsSlice = true;
             fetch.slice().awaitNext(() -> {
                 awaitsSlice = false;

@@ -15,6 +15,7 @@ public final class Slice {
     private final Clock clock;
     private final Executor laterTurn;
     private long startNanos;
+    private boolean looked;
 
     Slice(Clock clock, Executor laterTurn) {
         this.clock = clock;
@@ -26,10 +27,20 @@ public final class Slice {
         return clock.nanoTime() - startNanos >= NANOS;
     }
 
+    /** As {@link #isOver}, for a caller that must find its place again in each slice. That search could use it all up. */
+    public boolean isOverSinceFirstLook() {
+        if (!looked) {
+            looked = true;
+            startNanos = clock.nanoTime();
+        }
+        return isOver();
+    }
+
     /** Runs the step in the request's next slice, even if the client has gone. */
     public void awaitNext(Runnable step) {
         laterTurn.execute(() -> {
             startNanos = clock.nanoTime();
+            looked = false;
             step.run();
         });
     }

@@ -64,4 +64,32 @@ class StepsTest {
         assertEquals(10, turns);
         assertEquals(List.of(parts), answers);
     }
+
+    @Test
+    @DisplayName("get a whole slice even if finding the next one takes as long")
+    void slowSearch() {
+        List<Integer> served = new ArrayList<>();
+        searchAndServe(served);
+
+        int turns = 1;
+        for (; !laterTurns.isEmpty() && turns < parts.size(); turns++) {
+            laterTurns.remove().run();
+        }
+
+        assertEquals(parts, served);
+        assertEquals(10, turns);
+    }
+
+    /** A fetch passes all its open partitions in each slice, before it comes to those that it has to open. */
+    private void searchAndServe(List<Integer> served) {
+        time.advance(Duration.ofNanos(Slice.NANOS));
+        for (int part : parts.subList(served.size(), parts.size())) {
+            if (slice.isOverSinceFirstLook()) {
+                slice.awaitNext(() -> searchAndServe(served));
+                return;
+            }
+            time.advance(Duration.ofNanos(Slice.NANOS / 10));
+            served.add(part);
+        }
+    }
 }
