@@ -294,7 +294,7 @@ final class AdmittedNode {
                 replicas,
                 catalog,
                 questions,
-                new KnownBreaks(loop, questions, leaders, peers, life));
+                new KnownBreaks(loop, time, questions, leaders, peers, life));
         missingLogs = new MissingLogs(life, replicas, warnings);
         balancer = new LeaderBalancer(
                 self,

@@ -2,17 +2,23 @@
 package io.quorate.node.cluster;
 
 import static io.quorate.node.cluster.VirtualCluster.plain;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClassicGroupApi;
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupMembers.Assigned;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.recovery.Plan;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.Payload;
+import io.quorate.raft.message.AppendRequest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -202,6 +208,85 @@ class GroupsAfterBreakTest {
         restartAll();
 
         assertEquals(SEEN, group.committed(later));
+    }
+
+    @Test
+    @DisplayName("is read and committed by a new coordinator if it is newer than the break, and the leader is dead")
+    void deadLeader() {
+        recover();
+        append(SEEN);
+        VirtualGroup beside = IntStream.range(0, 100)
+                .mapToObj(number -> new VirtualGroup(cluster, "group-" + number))
+                .filter(candidate -> candidate.coordinator() == home)
+                .findFirst()
+                .orElseThrow();
+        beside.commit(orders, SEEN).value();
+
+        home.kill();
+        cluster.run(10_000);
+
+        assertEquals(
+                SEEN, beside.fetch(OffsetApi.Sender.NO_MEMBER).value().get(0).offset());
+        assertEquals(List.of(SEEN + 1L), beside.commit(orders, SEEN + 1).value());
+    }
+
+    @Test
+    @DisplayName("stays if it is newer than the break, although wrong clocks have dated the records in the future")
+    void futureRecords() {
+        recover();
+        restartWithClocksAhead(Duration.ofDays(365));
+        append(SEEN);
+        restartWithClocksAhead(Duration.ZERO);
+
+        group.commit(orders, SEEN).value();
+
+        assertEquals(SEEN, fetched());
+    }
+
+    private void restartWithClocksAhead(Duration ahead) {
+        cluster.all().forEach(node -> node.setClockAhead(ahead.toMillis()));
+        restartAll();
+    }
+
+    @Test
+    @DisplayName("goes back by commands without topics while the feature level allows a release that cannot read them")
+    void levelOne() {
+        VirtualCluster mixed = new VirtualCluster(3);
+        List<String> commands = new ArrayList<>();
+        mixed.network().speak((from, to, message) -> {
+            if (message instanceof PeerMessage.ForGroup sent
+                    && sent.groupId() != GroupName.METADATA.groupId()
+                    && sent.message() instanceof AppendRequest append) {
+                append.entries()
+                        .forEach(
+                                entry -> commands.add(new String(entry.payload().toByteArray(), UTF_8)));
+            }
+            return from.value() == 3 && message instanceof PeerMessage.Status status
+                    ? GroupOffsetsTest.atLevelOne(status)
+                    : message;
+        });
+        mixed.all().forEach(VirtualNode::start);
+        mixed.awaitReady();
+        mixed.create("orders", 1, 1, 0).value();
+        VirtualGroup billing = new VirtualGroup(mixed, "billing");
+        VirtualGroup.Worker worker = billing.join("a", "", "orders");
+        billing.work(4_000, worker);
+        VirtualNode holder = mixed.leader(orders);
+        SimulatedDisk empty = holder.snapshot();
+        mixed.append(orders, plain("lost"));
+        worker.commit(worker.partitions().get(0), 1).value();
+        mixed.run(200);
+        VirtualRecovery recovery = new VirtualRecovery(mixed);
+        recovery.stopAll();
+        holder.restore(empty);
+
+        recovery.recover(recovery.planFrom(1, 2), 1, 2);
+
+        assertEquals(1, holder.api().view().featureLevel());
+        assertEquals(0, billing.committed(orders));
+        assertEquals(
+                List.of(),
+                commands.stream().filter(sent -> sent.contains(GroupApi.TOPIC)).toList());
     }
 
     @Test

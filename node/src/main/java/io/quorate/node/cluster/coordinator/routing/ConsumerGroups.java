@@ -36,7 +36,7 @@ public final class ConsumerGroups {
         attempts = new Attempts(node.loop(), node.observer());
         OffsetFinder finder = new OffsetFinder(node.loop(), node.locator(), catalog, questions);
         survey = new LagSurvey(node.loop(), local, catalog, finder, node.observer());
-        rewind = new OffsetRewind(breaks, catalog);
+        rewind = new OffsetRewind(breaks, catalog, node.features());
         api = new GroupRequests(
                 node,
                 address,

@@ -9,6 +9,7 @@ import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.Life;
+import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +40,7 @@ public final class KnownBreaks {
     }
 
     private final EventLoop loop;
+    private final ClusterClock time;
     private final Questions questions;
     private final Leaders leaders;
     private final Peers peers;
@@ -53,8 +55,10 @@ public final class KnownBreaks {
     /** By leader: the partitions to ask for when this turn of the loop ends. */
     private final Map<NodeId, List<Long>> wanted = new TreeMap<>();
 
-    public KnownBreaks(EventLoop loop, Questions questions, Leaders leaders, Peers peers, Supplier<Life> life) {
+    public KnownBreaks(
+            EventLoop loop, ClusterClock time, Questions questions, Leaders leaders, Peers peers, Supplier<Life> life) {
         this.loop = loop;
+        this.time = time;
         this.questions = questions;
         this.leaders = leaders;
         this.peers = peers;
@@ -70,7 +74,8 @@ public final class KnownBreaks {
         if (!Breaks.lieBetween(knownIn, Math.max(now.generation(), leadership.generation()))) {
             return State.KNOWN;
         }
-        Optional<NodeId> leader = leadership.leader();
+        // A dead node stays the last known leader until another one is elected, which may never happen.
+        Optional<NodeId> leader = leadership.leader().filter(peers::takesPart);
         if (leader.isEmpty()) {
             return State.LEADERLESS;
         }
@@ -123,11 +128,15 @@ public final class KnownBreaks {
                         .min();
     }
 
-    /** A commit without a generation of this log tells by its time: nobody reads a record before it is appended. */
-    private static boolean predates(StoredOffset stored, Breaks.Place found, long newestGeneration) {
+    /**
+     * A commit without a generation of this log tells by its time: nobody reads a record before it is appended. A record
+     * that a wrong clock has dated in the future tells nothing, since every commit would seem older.
+     */
+    private boolean predates(StoredOffset stored, Breaks.Place found, long newestGeneration) {
         return found.generation() > 0 && stored.leaderEpoch() > 0 && stored.leaderEpoch() <= newestGeneration
                 ? stored.leaderEpoch() < found.generation()
-                : stored.timeMillis() < found.sinceMillis();
+                : stored.timeMillis() < found.sinceMillis()
+                        && found.sinceMillis() <= time.millis() + ClusterClock.FUTURE_MILLIS;
     }
 
     void forget(LongPredicate isDeleted) {

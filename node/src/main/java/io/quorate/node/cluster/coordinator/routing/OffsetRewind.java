@@ -9,6 +9,8 @@ import io.quorate.node.cluster.coordinator.state.Command;
 import io.quorate.node.cluster.coordinator.state.Effect;
 import io.quorate.node.cluster.coordinator.state.Group;
 import io.quorate.node.cluster.coordinator.state.Group.StoredOffset;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.feature.Features;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -29,13 +31,15 @@ final class OffsetRewind {
 
     private final KnownBreaks breaks;
     private final TopicCatalog catalog;
+    private final Features features;
 
     /** The groups whose offsets are being moved. They take no request, so that the move overwrites no commit. */
     private final Set<String> moving = new TreeSet<>();
 
-    OffsetRewind(KnownBreaks breaks, TopicCatalog catalog) {
+    OffsetRewind(KnownBreaks breaks, TopicCatalog catalog, Features features) {
         this.breaks = breaks;
         this.catalog = catalog;
+        this.features = features;
     }
 
     /** Runs a request of any kind, or refuses it for now. */
@@ -136,7 +140,9 @@ final class OffsetRewind {
                 catalog.name(first.partition()).map(Object::toString).orElse("a deleted one"),
                 first.offset());
         List<Command> commands = new ArrayList<>();
-        if (group.kind() == Kind.CLASSIC || group.hasSubscribers()) {
+        // The only reset that older releases can read needs a group without members.
+        boolean mayKeepMembers = features.isOn(Feature.OFFSETS_BY_TOPIC);
+        if (!mayKeepMembers || group.kind() == Kind.CLASSIC || group.hasSubscribers()) {
             // Kafka's members may not notice the break, and would commit their positions again. As new members they
             // fetch the offsets. Quorate's own members are told by their reads.
             group.members()
@@ -144,7 +150,10 @@ final class OffsetRewind {
                     .forEach(member -> commands.add(
                             new Command.Leave(group.name(), member.id(), member.joinedIn(), Command.Cause.LEFT)));
         }
-        commands.add(Command.Reset.atBreak(group.name(), offsets));
+        commands.add(
+                mayKeepMembers
+                        ? Command.Reset.atBreak(group.name(), offsets)
+                        : new Command.Reset(group.name(), offsets));
         return commands;
     }
 }
