@@ -92,15 +92,17 @@ public final class Terminal {
 
     /**
      * A script that was started in a terminal passes its streams on. But a shell gives the terminal to the process group of
-     * the command that was typed, and that is then the script. Without Linux's {@code /proc}, each command may be a script's.
+     * the command that was typed, and that is then the script. Under {@code ssh -t} or {@code docker exec -t} there is no
+     * shell: the command leads its own session, and a script may be at the other end. Without Linux's {@code /proc}, each command may be a script's.
      */
     private static boolean mayRunInScript() {
         try {
             String stat = Files.readString(Path.of("/proc/self/stat"), StandardCharsets.ISO_8859_1);
             // Behind the name: state, parent, process group, session, terminal, and the terminal's process group.
-            long foreground =
-                    Long.parseLong(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[5]);
-            return foreground > 0 && foreground != ProcessHandle.current().pid();
+            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+            long self = ProcessHandle.current().pid();
+            long foreground = Long.parseLong(fields[5]);
+            return foreground > 0 && (foreground != self || Long.parseLong(fields[3]) == self);
         } catch (IOException notLinux) {
             return true;
         }

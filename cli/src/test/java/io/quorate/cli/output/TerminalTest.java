@@ -26,10 +26,11 @@ class TerminalTest {
 
     /** A shell with {@code -m} has job control, as one at a prompt does. */
     @ParameterizedTest(name = "{0}")
-    @DisplayName("counts as typed at a shell's prompt, and not in a script that was started there")
+    @DisplayName("counts as typed at a shell's prompt, and not in a script or without a shell, as under ssh -t")
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             sh -mc '$COMMAND; exit'                     | true
             sh -mc 'sh -c "$COMMAND; exit"; exit'       | false
+            exec $COMMAND                               | false
             """)
     void typed(String line, boolean typed) throws IOException {
         ProcessBuilder terminal = new ProcessBuilder("script", "-qec", line, "/dev/null").redirectErrorStream(true);
