@@ -16,6 +16,9 @@ import java.util.regex.Pattern;
  * Checks that the unsigned numbers in a request fit into Java's signed types. The node itself checks names and limits.
  */
 public final class Requests {
+    /** The most items in one message of a stream with lanes. */
+    public static final int MAX_ITEMS = 4_096;
+
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9_-]{32,64}");
     private static final int KEY_DIGITS = 32;
 

@@ -6,6 +6,7 @@ import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
+import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.node.protocol.rpc.UnparsedRecords;
 import io.quorate.v1.AppendLaneRequest;
@@ -74,6 +75,11 @@ final class RequestParser {
         MultiAppendRequest.Builder request = MultiAppendRequest.newBuilder();
         int tag = stream.read();
         while (tag == ITEM_TAG) {
+            // The stream refuses a message with one item too many. Parsing the rest would only hold up the loop.
+            if (request.getItemsCount() > Requests.MAX_ITEMS) {
+                throw new InvalidRequestException(
+                        "items", "at most " + Requests.MAX_ITEMS + " in a message, were more; send several messages");
+            }
             byte[] item = read(stream, CodedInputStream.readRawVarint32(stream.read(), stream));
             request.addItems((AppendLaneRequest) parseArray(AppendLaneRequest.getDefaultInstance(), item));
             tag = stream.read();

@@ -35,7 +35,7 @@ import java.util.function.LongFunction;
  */
 abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane>
         implements StreamObserver<Q>, OpenStreams.Call {
-    static final int MAX_ITEMS = 4_096;
+    static final int MAX_ITEMS = Requests.MAX_ITEMS;
 
     /** Opening a lane takes some microseconds. The further items of a message wait for later turns of the loop. */
     private static final int ITEMS_PER_TURN = 512;
