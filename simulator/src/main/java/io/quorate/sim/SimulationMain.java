@@ -2,6 +2,7 @@
 package io.quorate.sim;
 
 import io.quorate.sim.fault.ElectionStorm;
+import io.quorate.sim.recovery.OperatorRun;
 import io.quorate.sim.run.Simulation;
 import io.quorate.sim.run.SimulationFailure;
 import io.quorate.sim.scenario.Plot;
@@ -24,6 +25,8 @@ import java.nio.file.Path;
  *   replay FILE           runs a scenario and prints its timeline if it fails
  *   plot PLOT FIRST SEEDS runs SEEDS seeds from FIRST on, all with this plot
  *   groups FIRST SEEDS    runs the next SEEDS seeds from FIRST on that have consumer groups
+ *   operator SEED         runs a seed with the operator, and prints its timeline
+ *   operator FIRST SEEDS  runs SEEDS seeds from FIRST on, all with the operator
  *   storm SEED GROUPS     makes this many groups elect leaders at once, on slow disks
  *   soak SEEDS [FIRST [PROCESSES [DIRECTORY]]]
  *                         runs SEEDS seeds in several processes; exits with 1 if a seed failed
@@ -51,6 +54,13 @@ public final class SimulationMain {
             }
             case "groups" ->
                 SoakWorker.runWithConsumerGroups(Long.decode(arguments[1]), Integer.parseInt(arguments[2]), System.out);
+            case "operator" -> {
+                if (arguments.length > 2) {
+                    SoakWorker.runWithOperator(Long.decode(arguments[1]), Integer.parseInt(arguments[2]), System.out);
+                } else {
+                    System.out.println(OperatorRun.describe(Long.decode(arguments[1])));
+                }
+            }
             case "storm" ->
                 System.out.println(ElectionStorm.run(Long.decode(arguments[1]), Integer.parseInt(arguments[2])));
             case "soak" -> {

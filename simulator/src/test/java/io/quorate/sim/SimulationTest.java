@@ -78,7 +78,7 @@ class SimulationTest {
                 slowestConvergenceMillis,
                 sightings);
         Set<RareState> neverMet = EnumSet.allOf(RareState.class);
-        neverMet.removeIf(state -> SEEDS < state.surelyMetBy());
+        neverMet.removeIf(state -> SEEDS < state.surelyMetBy() || state.needsOperator());
         neverMet.removeAll(sightings.counts().keySet());
         assertTrue(
                 neverMet.isEmpty(), () -> "no seed reached " + neverMet + ": the simulator does not test these states");

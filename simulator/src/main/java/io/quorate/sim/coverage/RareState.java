@@ -213,7 +213,37 @@ public enum RareState {
     SESSION_SLOWED_BY_QUOTA,
     READ_SLOWED_BY_QUOTA,
     ACTION_AUDITED,
-    REFUSAL_AUDITED;
+    REFUSAL_AUDITED,
+
+    // From here on, only the runs with an operator reach the states.
+    OPERATOR_WAS_REFUSED(60),
+    OPERATOR_ADDED_NODE(60),
+    OPERATOR_REMOVED_NODE(60),
+    OPERATOR_REPLACED_NODE(200),
+    OPERATOR_READMITTED_NODE(60),
+    OPERATOR_DRAINED_NODE(60),
+    OPERATOR_REBALANCED(60),
+    OPERATOR_MOVED_PARTITION(60),
+    OPERATOR_LOWERED_REPLICAS(60),
+    OPERATOR_RAISED_REPLICAS(60),
+    OPERATOR_ELECTED_LEADER(60),
+    OPERATOR_CHANGED_TOPICS(60),
+    OPERATOR_TRIMMED(60),
+    OPERATOR_ACCEPTED_LOSS(200),
+    VOTERS_CHANGED_BESIDE_SICK_NODE(60),
+    /** A node was asked for the status while one more failure would have stopped a group. */
+    STATUS_OF_FRAGILE_CLUSTER(60),
+    BACKUP_RESTORED(60),
+    BACKUP_RESTORED_AGAIN(200),
+    SINGLE_NODE_ADOPTED(200),
+    JOURNAL_OF_ONLY_COPY_LOST(500),
+    RECOVERED(60),
+    RECOVERED_AGAIN(60),
+    RECOVERED_FROM_EARLIER_DISKS(60),
+    RECOVERY_REFUSED(500),
+    /** A group had lost most of its disks when the faults ended. */
+    RECOVERY_WAS_NEEDED(200),
+    READER_TOLD_OF_BREAK(60);
 
     private final int surelyMetBy;
 
@@ -223,6 +253,11 @@ public enum RareState {
 
     RareState(int surelyMetBy) {
         this.surelyMetBy = surelyMetBy;
+    }
+
+    /** Whether only the runs with an operator reach this state. Those reach no other. */
+    public boolean needsOperator() {
+        return compareTo(OPERATOR_WAS_REFUSED) >= 0;
     }
 
     /** The number of seeds that must reach this state at least once. If they do not, the state is untested. */

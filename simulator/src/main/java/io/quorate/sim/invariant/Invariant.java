@@ -136,6 +136,14 @@ public enum Invariant {
     READER_IS_WARNED,
     /** A node from before a recovery stops when it meets the recovered cluster, and says why. */
     OLD_NODE_STOPS,
+    /** Between two breaks, all replicas of a partition acknowledge and serve the same record at an offset. */
+    ONE_RECORD_AT_AN_OFFSET,
+    /** A group id, an offset and a generation name one record for good, across all breaks. */
+    GENERATION_NAMES_ONE_RECORD,
+    /** No change of members makes a group that works depend on replicas that have long been down, stalled or full. */
+    CHANGE_KEEPS_A_MAJORITY,
+    /** A cluster is not called healthy if one failure would stop it, nor unavailable while everything is served. */
+    STATUS_IS_TRUE,
     /** A node gives no impossible answer, such as calling a valid request invalid. */
     ANSWER_PLAUSIBLE,
     /** While a majority is healthy and connected, writes are committed within a bounded time. */

@@ -36,7 +36,7 @@ public final class MachineDisk {
     public static final Path DATA_DIRECTORY = Path.of("/data");
 
     /** From the format of the log store. Headers do not rot here; a separate test covers a lost header. */
-    private static final int SEGMENT_HEADER_BYTES = 4096;
+    public static final int SEGMENT_HEADER_BYTES = 4096;
 
     private static final int SECTOR_BYTES = 512;
     private static final int JOURNAL_ROTS_ONE_IN = 4;

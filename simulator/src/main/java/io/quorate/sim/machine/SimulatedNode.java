@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * {@link NodeRuntime}.
  */
 public final class SimulatedNode {
-    private static final ScrubSettings SCRUB = new ScrubSettings(1 << 20, 1_000);
+    static final ScrubSettings SCRUB = new ScrubSettings(1 << 20, 1_000);
     private static final int CLOCK_ORIGIN_MILLIS_MAX = 1_000_000;
     /** Shorter than many faults, so that the voters of the registry change while they last. */
     private static final int REPLACE_VOTER_AFTER_MILLIS = 500;
@@ -139,11 +139,11 @@ public final class SimulatedNode {
                         .onPowerLost(id.value()));
     }
 
-    static NodeSettings settings(NodeId id, List<NodeId> nodes, SimulationOptions options, boolean joins) {
+    private static NodeSettings settings(NodeId id, List<NodeId> nodes, SimulationOptions options, boolean joins) {
         return settings(id, nodes, options, joins, SCRUB);
     }
 
-    private static NodeSettings settings(
+    static NodeSettings settings(
             NodeId id, List<NodeId> nodes, SimulationOptions options, boolean joins, ScrubSettings scrub) {
         SortedMap<NodeId, String> addresses = new TreeMap<>();
         nodes.forEach(node -> addresses.put(node, peerAddress(node)));

@@ -1,11 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.machine;
 
+import io.quorate.logstore.DiskFullException;
+import io.quorate.logstore.StorageException;
+import io.quorate.logstore.io.NoSpaceException;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.NodeRuntime;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.coordinator.GroupSettings;
+import io.quorate.node.cluster.events.BothObservers;
+import io.quorate.node.cluster.inspection.Inspector;
+import io.quorate.node.cluster.report.Load;
+import io.quorate.node.cluster.report.Reporter;
+import io.quorate.node.cluster.report.Sources;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.replication.repair.ScrubSettings;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.invariant.Invariant;
@@ -15,9 +29,12 @@ import io.quorate.sim.time.NodeClock;
 import io.quorate.sim.time.VirtualExecutor;
 import io.quorate.sim.time.VirtualLoop;
 import io.quorate.sim.time.VirtualTime;
+import io.quorate.v1.ClusterStatus;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,24 +44,42 @@ import org.jspecify.annotations.Nullable;
 public final class UncheckedNode {
     private static final int DISK_MICROS_MAX = 2_000;
 
-    private final NodeSettings settings;
+    /** Two partitions show as much as eight, at a fraction of the cost. */
+    private static final GroupSettings GROUPS = new GroupSettings(
+            2,
+            GroupSettings.DEFAULT.expiryMillis(),
+            GroupSettings.DEFAULT.noteFetchMillis(),
+            GroupSettings.DEFAULT.patienceMillis(),
+            GroupSettings.DEFAULT.minSessionMillis());
+
+    private final NodeSettings joining;
     private final VirtualTime time;
     private final SimulatedNetwork network;
     private final NodeClock clock;
     private final Prng prng;
 
+    private NodeSettings settings;
+    private ReplicaObserver observer = ReplicaObserver.NONE;
     private SimulatedDisk disk;
+    private boolean diskHangs;
     private @Nullable NodeThreads threads;
     private @Nullable NodeRuntime runtime;
+    private @Nullable Reporter reporter;
+    private @Nullable Inspector inspector;
 
+    /** @param scrubs whether the node looks for rot each second */
     public UncheckedNode(
             NodeId id,
             List<NodeId> founders,
             SimulationOptions options,
+            boolean scrubs,
             VirtualTime time,
             SimulatedNetwork network,
             Prng prng) {
-        this.settings = SimulatedNode.settings(id, founders, options, false);
+        List<NodeId> all = Stream.concat(founders.stream(), Stream.of(id)).distinct().toList();
+        ScrubSettings scrub = scrubs ? SimulatedNode.SCRUB : ScrubSettings.DEFAULT;
+        this.joining = SimulatedNode.settings(id, all, options, true, scrub).with(GROUPS);
+        this.settings = founders.contains(id) ? SimulatedNode.settings(id, founders, options, false, scrub).with(GROUPS) : joining;
         this.time = time;
         this.network = network;
         this.prng = prng;
@@ -65,6 +100,22 @@ public final class UncheckedNode {
         disk = other;
     }
 
+    /** Mounts an empty disk, on which the node founds no cluster. The node must be down. */
+    public void wipe() {
+        disk = new SimulatedDisk(prng.nextLong());
+        settings = joining;
+    }
+
+    /** Whether a node has started on this disk. */
+    public boolean hasDirectory() {
+        return disk.exists(MachineDisk.DATA_DIRECTORY.resolve("IDENTITY"));
+    }
+
+    /** Shows the replicas to this observer, from the next start on. */
+    public void observe(ReplicaObserver other) {
+        observer = other;
+    }
+
     public boolean isUp() {
         return runtime != null;
     }
@@ -74,17 +125,40 @@ public final class UncheckedNode {
         return Objects.requireNonNull(runtime).api();
     }
 
+    /** For use between events. Empty unless the node is admitted. */
+    public Optional<Sources> sources() {
+        return isUp() ? Objects.requireNonNull(reporter).sources() : Optional.empty();
+    }
+
+    /** For use between events. Empty unless a replica of the group runs here. */
+    public Optional<Replica> replica(long groupId) {
+        return sources()
+                .flatMap(node -> groupId == GroupName.METADATA.groupId()
+                        ? Optional.of(node.metadata().replica())
+                        : node.replicas().replica(groupId))
+                .filter(Replica::isRunning);
+    }
+
+    /** Asks for the status of the cluster. Does nothing if the node is down. */
+    public void status(Consumer<Result<ClusterStatus>> answer) {
+        onLoop(running -> Objects.requireNonNull(inspector).status(answer));
+    }
+
+    /** The node stays down if its disk has no room for a start. */
     public void start() {
         VirtualLoop loop = new VirtualLoop(time, clock, prng.split(), 5_000, id() + "-loop", this::onFailed);
         threads =
                 new NodeThreads(loop, executor(loop, "-flush"), executor(loop, "-read"), executor(loop, "-background"));
-        ReplicaObserver observer = new ReplicaObserver() {
+        ReplicaObserver failures = new ReplicaObserver() {
             @Override
             public void onFailed(long groupId, Throwable cause) {
-                UncheckedNode.this.onFailed(cause);
+                // A replica on a full disk waits for space.
+                if (!(cause instanceof DiskFullException)) {
+                    UncheckedNode.this.onFailed(cause);
+                }
             }
         };
-        runtime = new NodeRuntime(
+        NodeRuntime started = new NodeRuntime(
                 settings,
                 new NodeRuntime.Seams(
                         loop,
@@ -95,9 +169,52 @@ public final class UncheckedNode {
                         threads.background(),
                         network.transport(settings.nodeId(), loop),
                         prng.split(),
-                        observer,
+                        new BothObservers(failures, observer),
                         this::onFailed));
-        runtime.start();
+        runtime = started;
+        GuardedLoop guarded = new GuardedLoop(loop, this::onFailed);
+        Load load = new Load(clock);
+        reporter = new Reporter(guarded, started::api, load, new Reporter.Program("simulated", "", List.of()));
+        inspector = new Inspector(guarded, Runnable::run, reporter, load, () -> started.api().timeMillis());
+        started.whenAdmitted(reporter::attach);
+        try {
+            started.start();
+        } catch (StorageException refused) {
+            if (!(refused.getCause() instanceof NoSpaceException)) {
+                throw refused;
+            }
+            crash();
+        }
+    }
+
+    /** Begins to stop the node as SIGTERM does. It is down once that is done. */
+    public void stop() {
+        onLoop(running -> running.leave(() -> running.noteCommitted(() -> onLoop(same -> running.stop(() ->
+                time.schedule(0, "stopped", () -> {
+                    if (runtime == running) {
+                        crash();
+                    }
+                }))))));
+    }
+
+    /** Blocks writes and flushes until the process ends. The node must be up. */
+    public void hangDisk() {
+        if (!diskHangs) {
+            diskHangs = true;
+            Objects.requireNonNull(threads).flush().pause();
+        }
+    }
+
+    public void unhangDisk() {
+        if (diskHangs) {
+            diskHangs = false;
+            Objects.requireNonNull(threads).flush().resume();
+        }
+    }
+
+    /** Whether a write waits for a disk that hangs. */
+    public boolean isStalled() {
+        return diskHangs && Objects.requireNonNull(threads).flush().overdueNanos() > 0;
     }
 
     /** Does nothing if the node is down. */
@@ -113,6 +230,7 @@ public final class UncheckedNode {
         if (runtime != null) {
             Objects.requireNonNull(threads).kill();
             runtime = null;
+            diskHangs = false;
             network.died(id());
             if (prng.nextInt(2) == 0) {
                 disk.crash();
@@ -129,6 +247,7 @@ public final class UncheckedNode {
     /** Throws in an event of its own, where no part of the node can catch it. */
     private void onFailed(Throwable cause) {
         time.schedule(0, "failure", () -> {
+            runtime = null;
             throw cause instanceof Violation violation
                     ? violation
                     : new Violation(Invariant.NODE_STAYS_UP, "n" + id() + " failed with " + cause, cause);

@@ -12,13 +12,13 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
-import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.machine.UncheckedNode;
 import io.quorate.sim.time.NodeClock;
 import io.quorate.wire.RecordBatchBuilder;
 import java.nio.charset.StandardCharsets;
@@ -28,9 +28,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** An idempotent writer and a reader of one partition. They remember what they were told, and check it later. */
@@ -39,11 +39,12 @@ final class PartitionClients {
 
     private final TopicPartition partition;
     private final Prng prng;
-    /** By base offset. */
-    private final SortedMap<Long, Payload> acknowledged = new TreeMap<>();
+    private final PartitionHistory history;
+
     /** The batches that the reader has got, from offset 0 on. */
     private final List<LogEntry> seen = new ArrayList<>();
 
+    private long acknowledged;
     private long producerId;
     private long sequence;
     private @Nullable Payload pending;
@@ -51,11 +52,21 @@ final class PartitionClients {
     PartitionClients(TopicPartition partition, Prng prng) {
         this.partition = partition;
         this.prng = prng;
+        history = new PartitionHistory(partition);
         producerId = prng.nextLong() | 1;
     }
 
     TopicPartition partition() {
         return partition;
+    }
+
+    PartitionHistory history() {
+        return history;
+    }
+
+    /** Counts the acknowledgements. */
+    long acknowledged() {
+        return acknowledged;
     }
 
     /** Sends the pending batch again, or else a new one. Now and then it adds a batch of no producer. */
@@ -81,13 +92,8 @@ final class PartitionClients {
         leader.append(batch, new AppendListener() {
             @Override
             public void onCommitted(long offset, long generation, boolean isDuplicate) {
-                Payload earlier = acknowledged.put(offset, batch);
-                Violation.require(
-                        earlier == null || earlier.equals(batch),
-                        Invariant.PLAN_IS_TRUE,
-                        "%s has acknowledged two batches at offset %d",
-                        partition,
-                        offset);
+                history.onAcknowledged(offset, isDuplicate ? 0 : generation, batch);
+                acknowledged++;
                 if (Objects.equals(batch, pending)) {
                     pending = null;
                     sequence++;
@@ -110,7 +116,7 @@ final class PartitionClients {
     /** Lets the reader go on at any replica. */
     void read(NodeApi node) {
         int before = seen.size();
-        read(node, position(), ReadConsistency.LOCAL, result -> {
+        read(node, position(), 0, ReadConsistency.LOCAL, result -> {
             if (result instanceof Result.Ok<List<LogEntry>> more && seen.size() == before) {
                 seen.addAll(more.value());
             }
@@ -118,12 +124,13 @@ final class PartitionClients {
     }
 
     /** Where the reader goes on. */
-    ReadSpec.From position() {
+    private ReadSpec.From position() {
         LogEntry last = seen.isEmpty() ? null : seen.get(seen.size() - 1);
-        return last == null ? new ReadSpec.From.Offset(0) : new ReadSpec.From.Offset(last.nextOffset(), last.term());
+        return last == null ? new ReadSpec.From.Earliest() : new ReadSpec.From.Offset(last.nextOffset(), last.term());
     }
 
-    void read(NodeApi node, ReadSpec.From from, ReadConsistency consistency, Consumer<Result<List<LogEntry>>> answer) {
+    /** @param maxRecords 0 for all */
+    void read(NodeApi node, ReadSpec.From from, long maxRecords, ReadConsistency consistency, Consumer<Result<List<LogEntry>>> answer) {
         List<LogEntry> all = new ArrayList<>();
         ReadSink sink = new ReadSink() {
             @Override
@@ -133,6 +140,7 @@ final class PartitionClients {
 
             @Override
             public void onEntries(List<LogEntry> entries, Marks marks) {
+                entries.forEach(history::onRead);
                 all.addAll(entries);
             }
 
@@ -151,51 +159,59 @@ final class PartitionClients {
                 answer.accept(new Result.Refused<>(refusal));
             }
         };
-        node.read(partition, new ReadSpec(from, OptionalLong.empty(), 0, false, consistency), sink)
+        node.read(partition, new ReadSpec(from, OptionalLong.empty(), maxRecords, false, consistency), sink)
                 .ifOkOrElse(session -> {}, sink::onRefused);
     }
 
-    /** Forgets the acknowledgements for which the plan does not vouch. Returns their number. */
-    int giveUp(Plan.Group planned) {
-        if (planned.verdict() == Plan.Verdict.COMPLETE) {
-            return 0;
+    /** Returns the whole log, as the first of these nodes serves it. */
+    List<LogEntry> readAll(UncheckedCluster cluster, List<UncheckedNode> nodes) {
+        Result<List<LogEntry>> all = ask(cluster, nodes, new ReadSpec.From.Earliest());
+        if (all instanceof Result.Ok<List<LogEntry>> log) {
+            return log.value();
         }
-        SortedMap<Long, Payload> doubted = acknowledged.tailMap(planned.safeOffset());
-        int count = doubted.size();
-        doubted.clear();
-        return count;
+        throw Violation.of(Invariant.CONVERGENCE, "%s cannot be read: %s", partition, all);
     }
 
-    /** Returns the number of acknowledged batches, all of which the log has. */
-    int checkAcknowledged(List<LogEntry> log) {
-        Map<Long, Payload> stored = new TreeMap<>();
-        log.forEach(entry -> stored.put(entry.baseOffset(), entry.payload()));
-        acknowledged.forEach((offset, batch) -> Violation.require(
-                Objects.equals(batch, stored.get(offset)),
-                Invariant.PLAN_IS_TRUE,
-                "%s lacks the record that was acknowledged at offset %d",
-                partition,
-                offset));
-        return acknowledged.size();
+    /** Returns the first linearizable answer that is about the position, and not about the replica. */
+    private Result<List<LogEntry>> ask(UncheckedCluster cluster, List<UncheckedNode> nodes, ReadSpec.From from) {
+        List<Result<List<LogEntry>>> answers = new ArrayList<>();
+        cluster.await("a read of " + partition + " at " + nodes.stream().map(UncheckedNode::id).toList(), () -> {
+            nodes.forEach(node -> node.onLoop(
+                    runtime -> read(runtime.api(), from, 0, ReadConsistency.LINEARIZABLE_ANY_REPLICA, answer -> {
+                        if (answer instanceof Result.Ok
+                                || Stream.of(Reason.HISTORY_CHANGED, Reason.BEYOND_TAIL, Reason.TRIMMED)
+                                        .anyMatch(answer::isRefusedAs)) {
+                            answers.add(answer);
+                        }
+                    })));
+            cluster.pass(UncheckedCluster.STEP_MILLIS);
+            return !answers.isEmpty();
+        });
+        return answers.get(0);
     }
 
     /**
-     * Checks the answer that the reader has got at its position, and lets it start again from the first record.
+     * Checks the answer that the reader gets at its position, and lets it start again from the first record.
      *
      * @return whether it was told that history has changed
      */
-    boolean checkReader(List<LogEntry> log, Result<List<LogEntry>> resumed) {
-        boolean isWarned = resumed instanceof Result.Refused<?> refused
-                && refused.refusal().reason() == Reason.HISTORY_CHANGED;
+    boolean checkReader(UncheckedCluster cluster, List<LogEntry> log) {
+        Result<List<LogEntry>> resumed = ask(cluster, cluster.nodes, position());
+        boolean isWarned = resumed.isRefusedAs(Reason.HISTORY_CHANGED);
         Map<Long, LogEntry> stored = new TreeMap<>();
         log.forEach(entry -> stored.put(entry.baseOffset(), entry));
+        long first = log.isEmpty() ? 0 : log.get(0).baseOffset();
         // An empty record in the place of a damaged one says by itself what has happened.
-        boolean hasLost = seen.stream().anyMatch(entry -> Optional.ofNullable(stored.get(entry.baseOffset()))
-                .filter(now -> now.payload().equals(entry.payload()) || LossMarker.isOne(now))
-                .isEmpty());
+        boolean hasLost = seen.stream()
+                .filter(entry -> entry.baseOffset() >= first)
+                .anyMatch(entry -> Optional.ofNullable(stored.get(entry.baseOffset()))
+                        .filter(now -> now.payload().equals(entry.payload())
+                                || LossMarker.isOne(now)
+                                || LossMarker.isOne(entry))
+                        .isEmpty());
         boolean isUnchanged = seen.stream().allMatch(entry -> entry.equals(stored.get(entry.baseOffset())));
         Violation.require(
-                isWarned ? !isUnchanged : !hasLost,
+                isWarned ? !isUnchanged || first > 0 : !hasLost,
                 Invariant.READER_IS_WARNED,
                 "a reader of %s at %s %s",
                 partition,

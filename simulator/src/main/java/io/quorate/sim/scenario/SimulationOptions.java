@@ -340,6 +340,40 @@ public record SimulationOptions(
                 SMALL_CLOCK_ERROR_MILLIS);
     }
 
+    /** A copy without random faults, with the default timeouts of elections and disks, and with small segments. */
+    public SimulationOptions withDefaultTimeouts() {
+        SimulationOptions calm = calm();
+        return new SimulationOptions(
+                nodes,
+                topics,
+                partitions,
+                replicationFactor,
+                faultyMillis,
+                20,
+                new RaftConfig(
+                                20,
+                                3,
+                                raft.maxAppendBytes(),
+                                raft.maxInflightBytes(),
+                                raft.maxInflightAppends(),
+                                PLENTY_BYTES,
+                                raft.tailBytes())
+                        .quiescingAfter(Math.max(1, raft.quiesceAfterTicks())),
+                new LogStoreConfig(SMALL_SEGMENT_BYTES, 0, logStore.indexIntervalBytes()),
+                new DiskLimits(40, diskLimits.lowFreeBytes(), diskLimits.criticalFreeBytes(), 1_000),
+                SHORT_HOUSEKEEPING_MILLIS,
+                PLENTY_BYTES,
+                calm.loopTurnNanosMax,
+                false,
+                calm.network,
+                calm.disk,
+                NO_FAULTS,
+                workload,
+                false,
+                0,
+                SMALL_CLOCK_ERROR_MILLIS);
+    }
+
     /** A copy in which records are deleted only by age, after an hour. No run lasts that long. */
     SimulationOptions keepingForAnHour() {
         return new SimulationOptions(

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.soak;
 
+import io.quorate.sim.recovery.OperatorRun;
 import io.quorate.sim.scenario.Scenario;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -138,10 +139,14 @@ public final class Soak {
     private void minimiseFailures() throws IOException {
         List<SoakTally.Failure> failures = tally.failures();
         for (SoakTally.Failure failure : failures.subList(0, Math.min(MINIMISED_MAX, failures.size()))) {
-            Path file = options.directory().resolve(String.format(Locale.ROOT, "0x%X.scenario", failure.seed()));
+            boolean hasOperator = OperatorRun.takes(failure.seed());
+            Path file = options.directory()
+                    .resolve(String.format(Locale.ROOT, "0x%X.%s", failure.seed(), hasOperator ? "timeline" : "scenario"));
             Files.createDirectories(options.directory());
-            Files.writeString(file, Replay.minimise(Scenario.ofSeed(failure.seed())));
-            out.println("scenario: " + file);
+            Files.writeString(
+                    file,
+                    hasOperator ? OperatorRun.describe(failure.seed()) : Replay.minimise(Scenario.ofSeed(failure.seed())));
+            out.println("see " + file);
         }
     }
 }

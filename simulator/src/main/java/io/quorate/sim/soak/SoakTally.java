@@ -3,7 +3,7 @@ package io.quorate.sim.soak;
 
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
-import io.quorate.sim.run.SimulationFailure;
+import io.quorate.sim.recovery.OperatorRun;
 import io.quorate.sim.run.SimulationReport;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,6 +38,7 @@ final class SoakTally {
     private final Map<Integer, Long> cpuNanos = new TreeMap<>();
     private final List<Failure> failures = new ArrayList<>();
     private long seeds;
+    private long operatorSeeds;
     private long events;
     private long virtualMillis;
     private long acknowledged;
@@ -59,9 +60,9 @@ final class SoakTally {
         return line.toString();
     }
 
-    static String lineOf(long seed, SimulationFailure failure) {
-        String detail = failure.detail().lines().findFirst().orElse("");
-        return String.format(Locale.ROOT, "failed 0x%X %s %s", seed, failure.invariant(), detail);
+    static String lineOf(long seed, Invariant invariant, String message) {
+        String detail = message.lines().findFirst().orElse("");
+        return String.format(Locale.ROOT, "failed 0x%X %s %s", seed, invariant, detail);
     }
 
     /**
@@ -85,6 +86,7 @@ final class SoakTally {
 
     private void takeReport(String[] words) {
         seeds++;
+        operatorSeeds += OperatorRun.takes(Long.decode(words[1])) ? 1 : 0;
         events += Long.parseLong(words[2]);
         virtualMillis += Long.parseLong(words[3]);
         acknowledged += Long.parseLong(words[4]);
@@ -111,7 +113,8 @@ final class SoakTally {
     List<RareState> missing() {
         List<RareState> missing = new ArrayList<>();
         for (RareState state : RareState.values()) {
-            if (seeds >= state.surelyMetBy() && !states.containsKey(state)) {
+            long ofItsKind = state.needsOperator() ? operatorSeeds : seeds - operatorSeeds;
+            if (ofItsKind >= state.surelyMetBy() && !states.containsKey(state)) {
                 missing.add(state);
             }
         }

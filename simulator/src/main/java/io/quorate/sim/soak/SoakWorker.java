@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.soak;
 
+import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.recovery.OperatorRun;
 import io.quorate.sim.run.Simulation;
 import io.quorate.sim.run.SimulationFailure;
 import io.quorate.sim.scenario.Plot;
@@ -19,7 +21,12 @@ public final class SoakWorker {
         int step = Integer.parseInt(arguments[1]);
         int seeds = Integer.parseInt(arguments[2]);
         for (int i = 0; i < seeds; i++) {
-            run(Scenario.ofSeed(first + (long) i * step), System.out);
+            long seed = first + (long) i * step;
+            if (OperatorRun.takes(seed)) {
+                runWithOperator(seed, 1, System.out);
+            } else {
+                run(Scenario.ofSeed(seed), System.out);
+            }
         }
     }
 
@@ -39,12 +46,28 @@ public final class SoakWorker {
                 .forEach(scenario -> run(scenario, out));
     }
 
+    /** Runs consecutive seeds, all with the operator. */
+    public static void runWithOperator(long first, int seeds, PrintStream out) {
+        for (long seed = first; seed < first + seeds; seed++) {
+            try {
+                out.println(SoakTally.lineOf(OperatorRun.run(seed, new Timeline(false))));
+            } catch (Violation violation) {
+                out.println(SoakTally.lineOf(seed, violation.invariant(), String.valueOf(violation.getMessage())));
+            }
+            printCpu(out);
+        }
+    }
+
     private static void run(Scenario scenario, PrintStream out) {
         try {
             out.println(SoakTally.lineOf(Simulation.run(scenario, new Timeline(false))));
         } catch (SimulationFailure failure) {
-            out.println(SoakTally.lineOf(scenario.seed(), failure));
+            out.println(SoakTally.lineOf(scenario.seed(), failure.invariant(), failure.detail()));
         }
+        printCpu(out);
+    }
+
+    private static void printCpu(PrintStream out) {
         ProcessHandle.current().info().totalCpuDuration().ifPresent(cpu -> out.println("cpu " + cpu.toNanos()));
     }
 }

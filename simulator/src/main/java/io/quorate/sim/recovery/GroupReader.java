@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.recovery;
+
+import io.quorate.node.api.OffsetApi;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * A consumer group that reads one partition, and trusts its committed offset as a plain number. It remembers all records
+ * that it has processed, in any life.
+ */
+final class GroupReader {
+    private final UncheckedCluster cluster;
+    private final PartitionClients clients;
+    private final String group;
+
+    /** Some clients commit the generation of their last record, and some do not. */
+    private final boolean commitsGeneration;
+
+    private final Set<Payload> processed = new LinkedHashSet<>();
+
+    GroupReader(UncheckedCluster cluster, PartitionClients clients) {
+        this.cluster = cluster;
+        this.clients = clients;
+        group = "readers-" + clients.partition().groupId();
+        commitsGeneration = cluster.oneIn(2);
+    }
+
+    /** Fetches the offset, reads from there, and commits. */
+    void poll() {
+        fetch(offset -> read(offset == 0 ? new ReadSpec.From.Earliest() : new ReadSpec.From.Offset(offset)));
+    }
+
+    private void read(ReadSpec.From from) {
+        cluster.atLeaders(clients.partition().groupId(), node -> clients.read(node, from, 0, ReadConsistency.LEADER, result -> {
+            if (result.isRefusedAs(Refusal.Reason.TRIMMED)) {
+                read(new ReadSpec.From.Earliest());
+            } else if (result instanceof Result.Ok<List<LogEntry>> entries
+                    && !entries.value().isEmpty()) {
+                entries.value().forEach(entry -> processed.add(entry.payload()));
+                commit(entries.value().get(entries.value().size() - 1));
+            }
+        }));
+    }
+
+    private void commit(LogEntry last) {
+        OffsetApi.Offset offset = new OffsetApi.Offset(
+                clients.partition(), last.nextOffset(), commitsGeneration ? (int) last.term() : OffsetApi.NO_EPOCH, "");
+        atCoordinator(offsets -> offsets.replace(group, OffsetApi.Sender.NO_MEMBER, List.of(offset), answer -> {}));
+    }
+
+    /** @param then gets the committed offset, or 0, if a coordinator answers */
+    void fetch(Consumer<Long> then) {
+        atCoordinator(offsets -> offsets.fetch(
+                group,
+                OffsetApi.Sender.NO_MEMBER,
+                clients.partition().topic()::equals,
+                answer -> answer.ifOkOrElse(
+                        found -> then.accept(found.stream()
+                                .filter(offset -> offset.partition().partition()
+                                        == clients.partition().partition())
+                                .mapToLong(OffsetApi.Offset::offset)
+                                .findFirst()
+                                .orElse(0)),
+                        refusal -> {})));
+    }
+
+    private void atCoordinator(Consumer<OffsetApi> request) {
+        cluster.atAll(node -> node.groups().ifOkOrElse(groups -> request.accept(groups.kafkaOffsets()), refusal -> {}));
+    }
+
+    /** @param log read after the offset was fetched */
+    void check(long committed, List<LogEntry> log) {
+        for (LogEntry entry : log) {
+            Violation.require(
+                    entry.baseOffset() >= committed || processed.contains(entry.payload()) || LossMarker.isOne(entry),
+                    Invariant.EVERY_RECORD_IS_CONSUMED,
+                    "the group of %s has the offset %d, but has not processed the record at %d",
+                    clients.partition(),
+                    committed,
+                    entry.baseOffset());
+        }
+    }
+}

@@ -1,0 +1,338 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.recovery;
+
+import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.cluster.metadata.NodeRecord;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.NodeId;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.machine.UncheckedNode;
+import io.quorate.sim.run.SimulationReport;
+import io.quorate.sim.scenario.SimulationOptions;
+import io.quorate.sim.time.Timeline;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Lets an operator run any administrative command at any time, beside dead nodes and sick disks, from one seed.
+ *
+ * <ol>
+ *   <li>Faults begin and end, and the operator sends commands and makes rolling backups. Clients work all the time.
+ *   <li>The operator may restore a backup or recover the cluster, and may do so again before the cluster is whole.
+ *   <li>The faults end, and the operator follows the manual. The cluster must become healthy, and is checked.
+ *   <li>After the last of these rounds one node dies, and the cluster must go on.
+ * </ol>
+ */
+public final class OperatorRun {
+    private static final int STEP_MILLIS = 2 * UncheckedCluster.STEP_MILLIS;
+    private static final int STATUS_EVERY_STEPS = 12;
+    private static final int MEND_EVERY_MILLIS = 400;
+    private static final int WHOLE_WITHIN_MILLIS = 40_000;
+
+    /** How long the operator waits for a repair or an election before giving up records. */
+    private static final int GIVE_UP_AFTER_MILLIS = 6_000;
+
+    /** Scrubbing finds all rot within this time. */
+    private static final int SCRUBBED_WITHIN_MILLIS = 2_500;
+
+    /** The time from a fault to the next command: before any node notices, and after all have. */
+    private static final List<Integer> REACTION_MILLIS = List.of(0, 100, 500, 2_700, 5_000);
+
+    private final UncheckedCluster cluster;
+    private final ClusterClients clients;
+    private final Faults faults;
+    private final VoterChecker voters;
+    private final HealthChecker health;
+    private final Commands commands;
+    private final OfflineCommands offline;
+    private final int founders;
+    private long slowestConvergenceMillis;
+
+    private OperatorRun(long seed, Timeline timeline) {
+        Prng prng = new Prng(seed);
+        SimulationOptions options =
+                SimulationOptions.draw(prng.split(), Set.of()).withDefaultTimeouts();
+        founders = prng.nextInt(5) == 0 ? 5 : 3;
+        cluster = new UncheckedCluster(prng, options, founders, founders + 1, prng.nextInt(5) == 0, timeline);
+        clients = new ClusterClients(cluster);
+        faults = new Faults(cluster, clients);
+        voters = new VoterChecker(cluster, faults);
+        health = new HealthChecker(cluster, faults);
+        commands = new Commands(cluster, clients, faults);
+        offline = new OfflineCommands(cluster, clients, faults, voters, this::work);
+        cluster.nodes.forEach(node -> node.observe(voters));
+    }
+
+    /** Whether a soak runs this seed with the operator. It does so with one in three. */
+    public static boolean takes(long seed) {
+        return seed % 3 == 0;
+    }
+
+    /** @throws Violation at the first broken promise */
+    public static SimulationReport run(long seed, Timeline timeline) {
+        return new OperatorRun(seed, timeline).run(seed);
+    }
+
+    /** Runs a seed, and returns its timeline and its report or failure. */
+    public static String describe(long seed) {
+        Timeline timeline = new Timeline(true);
+        OperatorRun run = new OperatorRun(seed, timeline);
+        String outcome;
+        try {
+            outcome = run.run(seed).toString();
+        } catch (Violation violation) {
+            outcome = violation.getMessage() + "\n" + run.cluster.describe();
+        }
+        return timeline.render(run.cluster.nodes.size(), Integer.MAX_VALUE) + outcome;
+    }
+
+    private SimulationReport run(long seed) {
+        try {
+            found();
+            for (int rounds = cluster.oneIn(4) ? 2 : 1; rounds > 0; rounds--) {
+                troubles();
+                for (int breaks = cluster.prng.nextInt(3); breaks > 0; breaks--) {
+                    breakHistory();
+                }
+                makeWhole();
+            }
+            loseOneNode();
+        } catch (RuntimeException bug) {
+            throw new Violation(Invariant.NODE_STAYS_UP, "a start or a command failed with " + bug, bug);
+        }
+        return new SimulationReport(
+                seed,
+                cluster.trace.value(),
+                cluster.events(),
+                cluster.runMillis(),
+                cluster.network.messagesSent(),
+                clients.acknowledged(),
+                clients.acknowledged(),
+                slowestConvergenceMillis,
+                cluster.sightings);
+    }
+
+    /** Sometimes the last founder dies as soon as it is admitted, before the registry has recorded it. */
+    private void found() {
+        List<UncheckedNode> waiting = new ArrayList<>(cluster.nodes.subList(0, founders));
+        waiting.forEach(faults::start);
+        UncheckedNode last = waiting.get(0);
+        while (!waiting.isEmpty()) {
+            Violation.require(cluster.time.nowMillis() < WHOLE_WITHIN_MILLIS, Invariant.CONVERGENCE, "no cluster is founded");
+            last = waiting.get(0);
+            cluster.pass(1);
+            waiting.removeIf(node -> node.sources().isPresent());
+        }
+        Optional<UncheckedNode> victim = Optional.of(last).filter(node -> cluster.oneIn(8));
+        victim.ifPresent(faults::kill);
+        cluster.await("a leader", () -> cluster.leaderOf(GroupName.METADATA.groupId()).isPresent());
+        commands.createTopic(3);
+        commands.createTopic(cluster.oneIn(2) ? 1 : 3);
+        if (cluster.oneIn(2)) {
+            commands.add(cluster.nodes.get(founders));
+        }
+        work(1_000);
+        victim.ifPresent(commands::remove);
+    }
+
+    private void troubles() {
+        if (cluster.oneIn(2)) {
+            boolean isCareless = cluster.oneIn(3);
+            offline.backUp(() -> {
+                if (isCareless) {
+                    commands.sendAny();
+                }
+            });
+        }
+        for (int left = 1 + cluster.prng.nextInt(2); left > 0; left--) {
+            switch (cluster.prng.nextInt(12)) {
+                case 0 -> offline.loseJournal();
+                case 1 -> offline.adoptOne();
+                default -> faults.beginAny();
+            }
+            work(cluster.any(REACTION_MILLIS));
+            sendCommands();
+            if (cluster.oneIn(3)) {
+                faults.end();
+            }
+        }
+    }
+
+    private void sendCommands() {
+        for (int left = 1 + cluster.prng.nextInt(5); left > 0; left--) {
+            commands.sendAny();
+            work(cluster.prng.nextInt(500));
+        }
+    }
+
+    private void breakHistory() {
+        if (offline.hasBackup() && cluster.oneIn(2)) {
+            offline.restore();
+        } else if (offline.hasRecovered() && cluster.oneIn(2)) {
+            offline.recoverFromEarlierDisks();
+        } else {
+            offline.loseAndRecover();
+        }
+        work(cluster.any(REACTION_MILLIS) + 1_000);
+        if (cluster.oneIn(3)) {
+            sendCommands();
+        }
+    }
+
+    private void work(int millis) {
+        for (int left = millis; left > 0; left -= STEP_MILLIS) {
+            clients.discover();
+            clients.work();
+            if (cluster.oneIn(STATUS_EVERY_STEPS) && !cluster.up().isEmpty()) {
+                health.ask(cluster.any(cluster.up()));
+            }
+            cluster.pass(STEP_MILLIS);
+            faults.observe();
+            health.observe();
+        }
+    }
+
+    // ---- when the faults end
+
+    private void makeWhole() {
+        faults.end();
+        long since = cluster.time.nowMillis();
+        long settledSince = since + 1;
+        while (!health.isHealthySince(settledSince + (cluster.mayRot ? SCRUBBED_WITHIN_MILLIS : 0))) {
+            long millis = cluster.time.nowMillis() - since;
+            Violation.require(
+                    millis < WHOLE_WITHIN_MILLIS,
+                    Invariant.CONVERGENCE,
+                    "the faults have ended, but %s; the status is %s",
+                    whyUnsettled().orElse("nothing moves"),
+                    health.sentence());
+            if (millis > GIVE_UP_AFTER_MILLIS && (giveUpRecords() || adoptTheRest())) {
+                since = cluster.time.nowMillis();
+            }
+            followManual();
+            health.ask(cluster.any(cluster.up()));
+            work(MEND_EVERY_MILLIS);
+            if (whyUnsettled().isPresent()) {
+                settledSince = cluster.time.nowMillis();
+            }
+        }
+        slowestConvergenceMillis = Math.max(slowestConvergenceMillis, cluster.time.nowMillis() - since);
+        cluster.note(0, "the cluster is whole");
+        faults.resetLost(Set.of());
+        voters.onWhole(List.copyOf(health.wantedVoters().keySet()));
+        clients.check();
+    }
+
+    /** Starts, readmits and undrains the members, and switches off the other machines. */
+    private void followManual() {
+        if (cluster.leaderOf(GroupName.METADATA.groupId())
+                .filter(leader -> leader.appliedIndex() == leader.core().lastIndex())
+                .isEmpty()) {
+            return;
+        }
+        MetadataStateMachine registry = cluster.registry().orElseThrow();
+        for (UncheckedNode node : cluster.nodes) {
+            NodeRecord record = registry.nodes().get(new NodeId(node.id()));
+            if (record == null ? node.id() > founders : record.state() == NodeRecord.State.REMOVED) {
+                faults.kill(node);
+                node.wipe();
+                continue;
+            }
+            if (node.isUp() && node.api().viewOf("").metadata().failure().contains("was removed")
+                    && record != null && record.state() == NodeRecord.State.ADDED) {
+                faults.kill(node);
+                node.wipe();
+            }
+            if (node.isUp() && node.sources().isEmpty()) {
+                commands.readmit(node);
+            }
+            faults.start(node);
+            if (registry.maintenance().isDrained(node.id())) {
+                commands.drain(node, true);
+            }
+        }
+    }
+
+    /** Accepts the loss of rotten records, and recovers groups that have lost most disks. Returns whether it recovered. */
+    private boolean giveUpRecords() {
+        for (PartitionClients partition : clients.present()) {
+            if (cluster.nodes.stream()
+                    .flatMap(node -> node.sources().stream())
+                    .flatMap(node -> node.replicas().replica(partition.partition().groupId()).stream())
+                    .anyMatch(Replica::isQuarantined)) {
+                commands.acceptLoss(partition.partition());
+            }
+        }
+        Set<Long> stuck = voters.beyondRepair();
+        stuck.removeIf(groupId -> !needsRecovery(groupId));
+        if (stuck.isEmpty()) {
+            return false;
+        }
+        cluster.sightings.met(RareState.RECOVERY_WAS_NEEDED);
+        Violation.require(offline.recoverFromAll(), Invariant.CONVERGENCE, "groups %s cannot be recovered", stuck);
+        return true;
+    }
+
+    /** An adopted node may be needed for a majority while it still waits. The others then ask to be adopted too. */
+    private boolean adoptTheRest() {
+        List<UncheckedNode> asking = cluster.up().stream()
+                .filter(node -> node.api().viewOf("").warnings().stream()
+                        .anyMatch(warning -> warning.contains("were adopted, but this node was not")))
+                .toList();
+        asking.forEach(faults::kill);
+        asking.forEach(offline::adoptAndStart);
+        return !asking.isEmpty();
+    }
+
+    /** Copies of a backup from before and after a move can also leave a group with voters that do not exist. */
+    private boolean needsRecovery(long groupId) {
+        Optional<TopicState.PartitionState> wanted = cluster.registry().flatMap(registry -> registry.partition(groupId));
+        if (wanted.isEmpty() && groupId != GroupName.METADATA.groupId()) {
+            return false;
+        }
+        return cluster.leaderOf(groupId)
+                .map(leader -> leader.core().membership())
+                .filter(members -> !members.isJoint()
+                        && wanted.stream().allMatch(partition -> partition.isSettled() && partition.holders().equals(members.voters()))
+                        && members.voters().stream().allMatch(voter -> cluster.nodeOf(voter).replica(groupId).isPresent()))
+                .isEmpty();
+    }
+
+    /** Names a change that the cluster has accepted and not finished. */
+    private Optional<String> whyUnsettled() {
+        if (cluster.leaderOf(GroupName.METADATA.groupId()).isEmpty()) {
+            return Optional.of("the registry has no leader");
+        }
+        MetadataStateMachine registry = cluster.registry().orElseThrow();
+        return Stream.of(
+                        registry.movingGroups().stream().map(groupId -> "group " + groupId + " moves"),
+                        registry.topics().values().stream()
+                                .filter(topic -> !topic.isInternal()
+                                        && topic.partitions().stream()
+                                                .anyMatch(partition -> partition.target().size() != topic.replicationFactor()))
+                                .map(topic -> topic.name() + " is not resized"),
+                        registry.nodes().values().stream()
+                                .filter(node -> node.state() == NodeRecord.State.LEAVING || node.state() == NodeRecord.State.ADDED)
+                                .map(node -> node.node() + " is " + node.state()))
+                .flatMap(Function.identity())
+                .findFirst();
+    }
+
+    /** The status has said healthy, so all that has three replicas must go on without any one node. */
+    private void loseOneNode() {
+        List<PartitionClients> replicated = clients.present().stream()
+                .filter(partition -> clients.replicasOf(partition.partition()).size() >= 3)
+                .toList();
+        faults.kill(cluster.any(cluster.up()));
+        replicated.forEach(clients::awaitAppend);
+    }
+}

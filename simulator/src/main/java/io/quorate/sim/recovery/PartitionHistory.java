@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.recovery;
+
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.recovery.Plan;
+import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * All that one partition has told its clients, in all its lives. A life ends at a break: a recovery, a restore or a lost
+ * journal. Every batch has one record.
+ */
+final class PartitionHistory {
+    private record Name(long offset, long generation) {}
+
+    private final TopicPartition partition;
+    private final Map<Name, Payload> named = new LinkedHashMap<>();
+
+    /** By offset: the records that any replica has acknowledged or served in this life. */
+    private final SortedMap<Long, Payload> served = new TreeMap<>();
+
+    /** By offset: the acknowledged records that this life must have. */
+    private final SortedMap<Long, Payload> promised = new TreeMap<>();
+
+    private long trimmedBelow;
+    private boolean isDamaged;
+
+    PartitionHistory(TopicPartition partition) {
+        this.partition = partition;
+    }
+
+    /** @param generation 0 for a duplicate, whose answer does not name the generation of the record */
+    void onAcknowledged(long offset, long generation, Payload batch) {
+        onServed(offset, generation, batch);
+        promised.put(offset, batch);
+    }
+
+    void onRead(LogEntry entry) {
+        if (LossMarker.isOne(entry)) {
+            Violation.require(
+                    isDamaged, Invariant.GIVEN_UP_ONLY_WHEN_LOST, "%s has given up records without damage", partition);
+        } else {
+            onServed(entry.baseOffset(), entry.term(), entry.payload());
+        }
+    }
+
+    private void onServed(long offset, long generation, Payload batch) {
+        Violation.require(
+                served.computeIfAbsent(offset, first -> batch).equals(batch),
+                Invariant.ONE_RECORD_AT_AN_OFFSET,
+                "%s has served two records at offset %d, the second in generation %d",
+                partition,
+                offset,
+                generation);
+        Violation.require(
+                generation == 0
+                        || named.computeIfAbsent(new Name(offset, generation), first -> batch)
+                                .equals(batch),
+                Invariant.GENERATION_NAMES_ONE_RECORD,
+                "%s has had two records at offset %d in generation %d",
+                partition,
+                offset,
+                generation);
+    }
+
+    /** From now on, empty records may take the place of lost ones. */
+    void onDamage() {
+        isDamaged = true;
+    }
+
+    void onTrimAsked(long offset) {
+        trimmedBelow = Math.max(trimmedBelow, offset);
+    }
+
+    /** The offset after the last record that was served in this life. */
+    long end() {
+        return served.isEmpty() ? 0 : served.lastKey() + 1;
+    }
+
+    /** Returns a copy. */
+    SortedMap<Long, Payload> promised() {
+        return new TreeMap<>(promised);
+    }
+
+    /** Begins a life that must have only these records. */
+    void goBackTo(SortedMap<Long, Payload> kept) {
+        promised.clear();
+        promised.putAll(kept);
+        served.clear();
+        served.putAll(kept);
+    }
+
+    /** Begins a life with the records for which the plan vouches. Returns the number of the others. */
+    int giveUp(Plan.Group planned) {
+        int before = promised.size();
+        goBackTo(planned.verdict() == Plan.Verdict.COMPLETE ? promised() : promised().headMap(planned.safeOffset()));
+        return before - promised.size();
+    }
+
+    /**
+     * Returns the number of acknowledged records, all of which the log has.
+     *
+     * @param before the promised records from before the log was read
+     */
+    int checkKept(SortedMap<Long, Payload> before, List<LogEntry> log) {
+        SortedMap<Long, LogEntry> stored = new TreeMap<>();
+        log.forEach(entry -> stored.put(entry.baseOffset(), entry));
+        // The records that it has are compared when they are read.
+        before.tailMap(trimmedBelow).forEach((offset, batch) -> Violation.require(
+                stored.containsKey(offset),
+                Invariant.ACKNOWLEDGED_IS_IN_LOG,
+                "%s lacks the record that was acknowledged at offset %d",
+                partition,
+                offset));
+        return before.size();
+    }
+}

@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.recovery;
+
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.NodeApi;
+import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.cluster.report.Sources;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.NodeId;
+import io.quorate.sim.coverage.Sightings;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.machine.MachineDisk;
+import io.quorate.sim.machine.SimulatedNetwork;
+import io.quorate.sim.machine.UncheckedNode;
+import io.quorate.sim.scenario.SimulationOptions;
+import io.quorate.sim.scenario.SimulationOptions.NetworkOptions;
+import io.quorate.sim.time.NodeClock;
+import io.quorate.sim.time.Timeline;
+import io.quorate.sim.time.TraceHash;
+import io.quorate.sim.time.VirtualTime;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Machines without the checkers of one history, with their network and time. The caller acts between the steps. */
+final class UncheckedCluster {
+    static final int STEP_MILLIS = 25;
+    private static final int PATIENCE_MILLIS = 60_000;
+    private static final int ROTTING_BYTES = 64;
+    private static final NetworkOptions NETWORK = new NetworkOptions(200, 2_000, 3, 5, 5, 200, true);
+
+    final Prng prng;
+    final TraceHash trace = new TraceHash();
+    final VirtualTime time = new VirtualTime(trace);
+    final Sightings sightings = new Sightings();
+    final SimulatedNetwork network;
+
+    /** By id. The founders come first. */
+    final List<UncheckedNode> nodes = new ArrayList<>();
+
+    /** Only then the nodes scrub often, which costs a tenth of the time. */
+    final boolean mayRot;
+
+    private final Timeline timeline;
+    private long events;
+    private long offMillis;
+
+    UncheckedCluster(Prng prng, SimulationOptions options, int founderCount, int machines, boolean mayRot, Timeline timeline) {
+        this.prng = prng;
+        this.mayRot = mayRot;
+        this.timeline = timeline;
+        network = new SimulatedNetwork(
+                time, prng.split(), trace, new NoTap(), new Sightings(), NETWORK, machines, options.calmNanos());
+        List<NodeId> founders =
+                IntStream.rangeClosed(1, founderCount).mapToObj(NodeId::new).toList();
+        for (int id = 1; id <= machines; id++) {
+            nodes.add(new UncheckedNode(new NodeId(id), founders, options, mayRot, time, network, prng.split()));
+        }
+    }
+
+    UncheckedNode nodeOf(NodeId member) {
+        return nodes.get(MemberId.node(member).value() - 1);
+    }
+
+    List<UncheckedNode> up() {
+        return nodes.stream().filter(UncheckedNode::isUp).toList();
+    }
+
+    /** Sends a request to every node. Those that do not lead refuse it. */
+    void atAll(Consumer<NodeApi> request) {
+        nodes.forEach(node -> node.onLoop(runtime -> request.accept(runtime.api())));
+    }
+
+    /** Sends a request to every node that believes to lead a group. */
+    void atLeaders(long groupId, Consumer<NodeApi> request) {
+        nodes.stream()
+                .filter(node -> node.replica(groupId).filter(Replica::isReadyLeader).isPresent())
+                .forEach(node -> node.onLoop(runtime -> request.accept(runtime.api())));
+    }
+
+    /** The newest copy of the registry among the nodes that run. */
+    Optional<MetadataStateMachine> registry() {
+        return nodes.stream()
+                .flatMap(node -> node.sources().stream())
+                .max(Comparator.comparingLong(Sources::registryIndex))
+                .map(Sources::registry);
+    }
+
+    /** The replica that leads a group in the highest term. */
+    Optional<Replica> leaderOf(long groupId) {
+        return nodes.stream()
+                .flatMap(node -> node.replica(groupId).stream())
+                .filter(Replica::isReadyLeader)
+                .max(Comparator.comparingLong(replica -> replica.core().term()));
+    }
+
+    void cutOff(List<UncheckedNode> side) {
+        for (UncheckedNode inside : side) {
+            nodes.stream().filter(node -> !side.contains(node)).forEach(outside -> cut(inside, outside));
+        }
+    }
+
+    void cut(UncheckedNode one, UncheckedNode other) {
+        network.cut(one.id(), other.id());
+        network.cut(other.id(), one.id());
+    }
+
+    void heal() {
+        nodes.forEach(from -> nodes.forEach(to -> network.heal(from.id(), to.id())));
+    }
+
+    /** Flips a bit early in a sealed segment of a partition. Returns false if the disk has none. */
+    boolean rot(SimulatedDisk disk, long groupId, Prng place) {
+        Path log = MachineDisk.DATA_DIRECTORY.resolve("groups/" + groupId);
+        List<String> segments =
+                disk.list(log).stream().filter(name -> name.endsWith(".log")).toList();
+        return segments.size() > 1
+                && disk.rot(
+                        log.resolve(segments.get(place.nextInt(segments.size() - 1))),
+                        MachineDisk.SEGMENT_HEADER_BYTES + place.nextInt(ROTTING_BYTES),
+                        1,
+                        1);
+    }
+
+    boolean oneIn(int times) {
+        return prng.nextInt(times) == 0;
+    }
+
+    <T> T any(List<T> all) {
+        return all.get(prng.nextInt(all.size()));
+    }
+
+    /** So many of them, in a random order. */
+    <T> List<T> some(int count, Collection<T> all) {
+        List<T> rest = new ArrayList<>(all);
+        return IntStream.range(0, count)
+                .mapToObj(next -> rest.remove(prng.nextInt(rest.size())))
+                .toList();
+    }
+
+    long wallMillis() {
+        return NodeClock.START_MILLIS + time.nowMillis();
+    }
+
+    /** @param node 0 for the whole cluster */
+    void note(int node, String text) {
+        timeline.note(time.nowNanos(), node, text);
+    }
+
+    void await(String what, BooleanSupplier condition) {
+        long limit = time.nowMillis() + PATIENCE_MILLIS;
+        while (!condition.getAsBoolean()) {
+            if (time.nowMillis() > limit) {
+                throw Violation.of(Invariant.CONVERGENCE, "waited in vain for %s", what);
+            }
+            pass(4 * STEP_MILLIS);
+        }
+    }
+
+    /** A line for each replica that runs, and for each node that is not admitted. */
+    String describe() {
+        StringJoiner lines = new StringJoiner("\n");
+        for (UncheckedNode node : up()) {
+            ClusterView view = node.api().view();
+            Stream.concat(Stream.of(view.metadata()), view.localGroups().stream())
+                    .distinct()
+                    .forEach(group -> lines.add(String.format(
+                            Locale.ROOT,
+                            "n%d g%d %s term %d commit %d last %d %s %s",
+                            node.id(),
+                            group.groupId(),
+                            group.role(),
+                            group.generation(),
+                            group.commitIndex(),
+                            group.lastIndex(),
+                            node.replica(group.groupId())
+                                    .map(replica -> MemberId.readable(replica.core().self() + " in "
+                                            + replica.core().membership()))
+                                    .orElse(""),
+                            group.failure())));
+        }
+        return lines.toString();
+    }
+
+    void pass(long millis) {
+        long until = time.nowNanos() + 1_000_000L * millis;
+        while (time.hasEventUntil(until)) {
+            time.runNext();
+            events++;
+        }
+        time.advanceTo(until);
+    }
+
+    /** Lets time pass while all nodes are down. */
+    void stayOff(long millis) {
+        offMillis += millis;
+        pass(millis);
+    }
+
+    /** The virtual time in which nodes have run. */
+    long runMillis() {
+        return time.nowMillis() - offMillis;
+    }
+
+    long events() {
+        return events;
+    }
+
+    private static final class NoTap implements SimulatedNetwork.Tap {
+        @Override
+        public void onSend(NodeId from, NodeId to, PeerMessage message) {}
+
+        @Override
+        public void onArrival(NodeId from, NodeId to, PeerMessage message) {}
+    }
+}

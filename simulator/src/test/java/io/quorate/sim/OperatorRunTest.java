@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim;
+
+import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.coverage.Sightings;
+import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.recovery.OperatorRun;
+import io.quorate.sim.run.SimulationReport;
+import io.quorate.sim.time.Timeline;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** {@code -Doperator.seeds=1000} runs more seeds, from {@code -Doperator.first} on. A single seed prints its timeline. */
+@DisplayName("A simulated cluster whose operator runs any command at any time")
+class OperatorRunTest {
+    private static final long FIRST = Long.getLong("operator.first", 1);
+    private static final int SEEDS = Integer.getInteger("operator.seeds", 60);
+
+    @Test
+    @DisplayName("keeps one history, tells its readers of each break, states its health truly, and serves again")
+    void keepsEveryPromise() {
+        if (SEEDS == 1) {
+            System.out.println(OperatorRun.describe(FIRST));
+        }
+        Sightings sightings = new Sightings();
+
+        assertAll(LongStream.range(FIRST, FIRST + SEEDS)
+                .mapToObj(seed -> () -> sightings.add(run(seed).sightings())));
+
+        Set<RareState> neverMet = EnumSet.allOf(RareState.class);
+        neverMet.removeIf(state -> SEEDS < state.surelyMetBy() || !state.needsOperator());
+        neverMet.removeAll(sightings.counts().keySet());
+        assertTrue(neverMet.isEmpty(), () -> "no seed reached " + neverMet + ", but only " + sightings);
+    }
+
+    @Test
+    @DisplayName("does the same again from the same seed")
+    void repeats() {
+        assertEquals(run(FIRST).traceHash(), run(FIRST).traceHash());
+    }
+
+    private static SimulationReport run(long seed) {
+        try {
+            return OperatorRun.run(seed, new Timeline(false));
+        } catch (Violation broken) {
+            throw new AssertionError("-Doperator.first=" + seed + " -Doperator.seeds=1: " + broken.getMessage(), broken);
+        }
+    }
+}
