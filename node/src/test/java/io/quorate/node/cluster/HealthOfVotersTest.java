@@ -4,14 +4,24 @@ package io.quorate.node.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.Evidence;
+import io.quorate.node.cluster.diagnosis.Explanation;
 import io.quorate.node.cluster.diagnosis.Health;
+import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.v1.ClusterStatus;
+import io.quorate.v1.DescribeClusterResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -69,6 +79,21 @@ class HealthOfVotersTest {
         cluster.await("a healthy cluster", () -> sentenceOfViews().startsWith("healthy"));
     }
 
+    @Test
+    @DisplayName("explains no outage while the only voter serves, and a move waits for a silent replica")
+    void moveWaits() {
+        cluster.create("orders", 1, 1, 0).value();
+        TopicPartition orders = new TopicPartition("orders", 0);
+        VirtualNode target = cluster.node(cluster.leader(orders).id().value() % 3 + 1);
+        withhold(orders, target);
+        cluster.change(new ClusterChange.MovePartition("orders", 0, List.of(target.id().value()))).value();
+        cluster.run(5_000);
+
+        Explanation explanation = TopicDiagnosis.of(new Evidence(views(), Map.of(), Set.of()), "orders", OptionalInt.of(0)).get(0);
+
+        assertEquals(List.of(), explanation.findings().stream().filter(finding -> finding.severity() == Finding.Severity.OUTAGE).toList());
+    }
+
     private void withhold(TopicPartition partition, VirtualNode follower) {
         long groupId =
                 VirtualCluster.marks(cluster.leader(partition), partition).groupId();
@@ -97,9 +122,12 @@ class HealthOfVotersTest {
 
     /** As the command line makes it. */
     private String sentenceOfViews() {
-        return Health.of(ClusterSnapshot.of(cluster.running().stream()
-                        .map(node -> ViewCodec.toProto(node.api().view(), "1", ""))
-                        .toList()))
-                .sentence();
+        return Health.of(ClusterSnapshot.of(views().values())).sentence();
+    }
+
+    private Map<Integer, DescribeClusterResponse> views() {
+        Map<Integer, DescribeClusterResponse> views = new TreeMap<>();
+        cluster.running().forEach(node -> views.put(node.id().value(), ViewCodec.toProto(node.api().view(), "1", "")));
+        return views;
     }
 }

@@ -74,7 +74,7 @@ final class LeaderDiagnosis {
                 .filter(follower -> follower.getSilentMs() >= SILENCE_MILLIS)
                 .map(FollowerProgress::getNodeId)
                 .toList();
-        if (group.replicas().size() - silent.size() < partition.majority()) {
+        if (!hasMajorityWithout(silent)) {
             findings.add(
                     Cause.LEADER_WITHOUT_MAJORITY,
                     Severity.OUTAGE,
@@ -94,7 +94,7 @@ final class LeaderDiagnosis {
                 .filter(follower -> received(follower) <= leader.getCommitIndex())
                 .map(FollowerProgress::getNodeId)
                 .toList();
-        boolean getsThrough = group.replicas().size() - unreached.size() >= partition.majority();
+        boolean getsThrough = hasMajorityWithout(unreached);
         List<Integer> slow = leader.getFollowersList().stream()
                 .map(FollowerProgress::getNodeId)
                 .filter(node -> !unreached.contains(node))
@@ -112,6 +112,12 @@ final class LeaderDiagnosis {
                         ? "look at the disks of " + names(slow)
                         : "find out why large packets are lost between node " + group.leaderId() + " and "
                                 + names(unreached) + ", a smaller MTU on the way for example, and at their disks");
+    }
+
+    /** While a move waits, the voters are not the wanted replicas. */
+    private boolean hasMajorityWithout(List<Integer> nodes) {
+        List<Integer> voters = group.voters().all();
+        return 2 * voters.stream().filter(voter -> !nodes.contains(voter)).count() > voters.size();
     }
 
     private static long received(FollowerProgress follower) {
@@ -188,14 +194,14 @@ final class LeaderDiagnosis {
     }
 
     private void addFullDisks() {
-        List<Integer> full = group.replicas().stream()
+        List<Integer> full = group.voters().all().stream()
                 .filter(node -> partition
                         .disk(node)
                         .filter(disk -> disk.space() == SpaceLevel.FULL)
                         .isPresent())
                 .toList();
         boolean leaderIsFull = full.contains(group.leaderId());
-        if (leaderIsFull || group.replicas().size() - full.size() < partition.majority()) {
+        if (leaderIsFull || !hasMajorityWithout(full)) {
             findings.add(
                     Cause.DISK_FULL,
                     Severity.OUTAGE,
