@@ -247,6 +247,13 @@ public record ClusterSnapshot(
                 .toList();
     }
 
+    /** A node whose disk hangs applies no change of the registry, and so reports former placements. */
+    public static List<DescribeClusterResponse> newestRegistryFirst(Collection<DescribeClusterResponse> answers) {
+        return answers.stream()
+                .sorted(Comparator.comparingLong(answer -> -answer.getMetadata().getAppliedIndex()))
+                .toList();
+    }
+
     private static DiskView disk(Disk disk) {
         return new DiskView(
                 disk.getPendingMs(),
@@ -496,7 +503,7 @@ public record ClusterSnapshot(
         private List<GroupView> partitions() {
             Map<String, Map<Integer, Partition>> known = new TreeMap<>();
             Map<Long, Claim> claims = new TreeMap<>();
-            for (DescribeClusterResponse answer : answers) {
+            for (DescribeClusterResponse answer : newestRegistryFirst(answers)) {
                 for (Topic topic : topicsIn(answer)) {
                     Map<Integer, Partition> ofTopic = known.computeIfAbsent(topic.getName(), name -> new TreeMap<>());
                     for (Partition partition : topic.getPartitionsList()) {

@@ -25,7 +25,7 @@ record PartitionRow(GroupView view, Partition placement, Topic topic) {
     static List<PartitionRow> of(ClusterSnapshot cluster, Collection<DescribeClusterResponse> views) {
         Map<String, Map<Integer, Partition>> placements = new LinkedHashMap<>();
         Map<String, Topic> topics = new LinkedHashMap<>();
-        for (DescribeClusterResponse view : views) {
+        for (DescribeClusterResponse view : ClusterSnapshot.newestRegistryFirst(views)) {
             for (Topic topic : view.getTopicsList()) {
                 topics.putIfAbsent(topic.getName(), topic);
                 Map<Integer, Partition> ofTopic =

@@ -291,6 +291,18 @@ class StatusReportTest {
     }
 
     @Test
+    @DisplayName("takes the replicas of a partition from the newest registry")
+    void newestPlacement() {
+        cluster(1);
+        view(2).addAllTopics(view(1).getTopicsList()).getMetadataBuilder().setAppliedIndex(9);
+        view(2).getTopicsBuilder(0).getPartitionsBuilder(0).clearReplicas().addReplicas(1);
+
+        assertEquals(
+                List.of(1, 0, 0),
+                status().getNodesList().stream().map(NodeStatus::getReplicas).toList());
+    }
+
+    @Test
     @DisplayName("needs both other nodes while a disk is stalled")
     void stalledVoter() {
         cluster(1);
