@@ -526,6 +526,8 @@ public final class LocalReplicas {
         for (int left = Math.min(HOUSEKEEPING_SLICE, awaitingHousekeeping.size()); left > 0; left--) {
             ReplicaSlot slot = awaitingHousekeeping.remove();
             slot.replica().ifPresent(HostedReplica::housekeep);
+            // After a restore, a group can be from before a move that the registry takes for finished.
+            drive(slot, (groupId, placement) -> {});
             failIfOver(slot);
             if (slot.countDownToRetry()) {
                 open(slot);
