@@ -50,7 +50,8 @@ class OperatorRunTest {
         try {
             return OperatorRun.run(seed, new Timeline(false));
         } catch (Violation broken) {
-            throw new AssertionError("-Doperator.first=" + seed + " -Doperator.seeds=1: " + broken.getMessage(), broken);
+            throw new AssertionError(
+                    "-Doperator.first=" + seed + " -Doperator.seeds=1: " + broken.getMessage(), broken);
         }
     }
 }

@@ -4,13 +4,13 @@ package io.quorate.node.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.Evidence;
 import io.quorate.node.cluster.diagnosis.Explanation;
+import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.diagnosis.Health;
 import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.node.cluster.report.ViewCodec;
@@ -86,12 +86,20 @@ class HealthOfVotersTest {
         TopicPartition orders = new TopicPartition("orders", 0);
         VirtualNode target = cluster.node(cluster.leader(orders).id().value() % 3 + 1);
         withhold(orders, target);
-        cluster.change(new ClusterChange.MovePartition("orders", 0, List.of(target.id().value()))).value();
+        cluster.change(new ClusterChange.MovePartition(
+                        "orders", 0, List.of(target.id().value())))
+                .value();
         cluster.run(5_000);
 
-        Explanation explanation = TopicDiagnosis.of(new Evidence(views(), Map.of(), Set.of()), "orders", OptionalInt.of(0)).get(0);
+        Explanation explanation = TopicDiagnosis.of(
+                        new Evidence(views(), Map.of(), Set.of()), "orders", OptionalInt.of(0))
+                .get(0);
 
-        assertEquals(List.of(), explanation.findings().stream().filter(finding -> finding.severity() == Finding.Severity.OUTAGE).toList());
+        assertEquals(
+                List.of(),
+                explanation.findings().stream()
+                        .filter(finding -> finding.severity() == Finding.Severity.OUTAGE)
+                        .toList());
     }
 
     private void withhold(TopicPartition partition, VirtualNode follower) {
@@ -127,7 +135,9 @@ class HealthOfVotersTest {
 
     private Map<Integer, DescribeClusterResponse> views() {
         Map<Integer, DescribeClusterResponse> views = new TreeMap<>();
-        cluster.running().forEach(node -> views.put(node.id().value(), ViewCodec.toProto(node.api().view(), "1", "")));
+        cluster.running()
+                .forEach(node -> views.put(
+                        node.id().value(), ViewCodec.toProto(node.api().view(), "1", "")));
         return views;
     }
 }

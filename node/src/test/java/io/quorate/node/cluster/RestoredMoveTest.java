@@ -59,7 +59,8 @@ class RestoredMoveTest {
         cluster.run(1_000);
         List<VirtualNode> older = List.of(cluster.node(1), cluster.node(2));
         List<SimulatedDisk> backups = older.stream().map(VirtualNode::backup).toList();
-        cluster.change(new ClusterChange.MovePartition("t", 0, List.of(1, 2, 4))).value();
+        cluster.change(new ClusterChange.MovePartition("t", 0, List.of(1, 2, 4)))
+                .value();
         cluster.await("the replica to leave node 3", () -> replicaOn(newest).isEmpty());
         cluster.run(1_000);
         cluster.all().forEach(VirtualNode::kill);
@@ -72,6 +73,8 @@ class RestoredMoveTest {
 
         cluster.node(4).start();
 
-        cluster.await("node 4 to vote", () -> replicaOn(cluster.node(1)).orElseThrow().voters().equals(List.of(1, 2, 4)));
+        cluster.await(
+                "node 4 to vote",
+                () -> replicaOn(cluster.node(1)).orElseThrow().voters().equals(List.of(1, 2, 4)));
     }
 }

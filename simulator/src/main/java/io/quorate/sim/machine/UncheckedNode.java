@@ -76,10 +76,13 @@ public final class UncheckedNode {
             VirtualTime time,
             SimulatedNetwork network,
             Prng prng) {
-        List<NodeId> all = Stream.concat(founders.stream(), Stream.of(id)).distinct().toList();
+        List<NodeId> all =
+                Stream.concat(founders.stream(), Stream.of(id)).distinct().toList();
         ScrubSettings scrub = scrubs ? SimulatedNode.SCRUB : ScrubSettings.DEFAULT;
         this.joining = SimulatedNode.settings(id, all, options, true, scrub).with(GROUPS);
-        this.settings = founders.contains(id) ? SimulatedNode.settings(id, founders, options, false, scrub).with(GROUPS) : joining;
+        this.settings = founders.contains(id)
+                ? SimulatedNode.settings(id, founders, options, false, scrub).with(GROUPS)
+                : joining;
         this.time = time;
         this.network = network;
         this.prng = prng;
@@ -175,7 +178,8 @@ public final class UncheckedNode {
         GuardedLoop guarded = new GuardedLoop(loop, this::onFailed);
         Load load = new Load(clock);
         reporter = new Reporter(guarded, started::api, load, new Reporter.Program("simulated", "", List.of()));
-        inspector = new Inspector(guarded, Runnable::run, reporter, load, () -> started.api().timeMillis());
+        inspector = new Inspector(
+                guarded, Runnable::run, reporter, load, () -> started.api().timeMillis());
         started.whenAdmitted(reporter::attach);
         try {
             started.start();
@@ -189,8 +193,8 @@ public final class UncheckedNode {
 
     /** Begins to stop the node as SIGTERM does. It is down once that is done. */
     public void stop() {
-        onLoop(running -> running.leave(() -> running.noteCommitted(() -> onLoop(same -> running.stop(() ->
-                time.schedule(0, "stopped", () -> {
+        onLoop(running -> running.leave(
+                () -> running.noteCommitted(() -> onLoop(same -> running.stop(() -> time.schedule(0, "stopped", () -> {
                     if (runtime == running) {
                         crash();
                     }

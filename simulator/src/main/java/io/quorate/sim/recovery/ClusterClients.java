@@ -52,7 +52,9 @@ final class ClusterClients {
         }
         List<Users> found = new ArrayList<>();
         for (TopicState topic : cluster.registry().orElseThrow().topics().values()) {
-            for (int number = 0; !topic.isInternal() && number < topic.partitions().size(); number++) {
+            for (int number = 0;
+                    !topic.isInternal() && number < topic.partitions().size();
+                    number++) {
                 long groupId = topic.partitions().get(number).groupId();
                 found.add(all.computeIfAbsent(new TopicPartition(topic.name(), number, groupId), this::newUsers));
             }
@@ -101,8 +103,8 @@ final class ClusterClients {
         long offset = Math.max(0, clients.history().end() - cluster.prng.nextInt(8 * SAMPLED_RECORDS));
         ReadConsistency consistency =
                 cluster.oneIn(2) ? ReadConsistency.LOCAL : ReadConsistency.LINEARIZABLE_ANY_REPLICA;
-        node.onLoop(runtime ->
-                clients.read(runtime.api(), new ReadSpec.From.Offset(offset), SAMPLED_RECORDS, consistency, read -> {}));
+        node.onLoop(runtime -> clients.read(
+                runtime.api(), new ReadSpec.From.Offset(offset), SAMPLED_RECORDS, consistency, read -> {}));
     }
 
     // ---- breaks

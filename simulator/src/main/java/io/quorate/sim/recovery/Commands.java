@@ -66,7 +66,8 @@ final class Commands {
         switch (cluster.prng.nextInt(9)) {
             case 0, 1 -> add(cluster.oneIn(4) ? node : cluster.nodes.get(cluster.nodes.size() - 1));
             case 2, 3 -> remove(node);
-            case 4 -> change(new ClusterChange.ReplaceNode(node.id(), anyNode().id()), RareState.OPERATOR_REPLACED_NODE);
+            case 4 ->
+                change(new ClusterChange.ReplaceNode(node.id(), anyNode().id()), RareState.OPERATOR_REPLACED_NODE);
             case 5, 6 -> readmit(node);
             case 7 -> drain(node, cluster.oneIn(3));
             default -> change(new ClusterChange.Rebalance(false), RareState.OPERATOR_REBALANCED);
@@ -122,8 +123,8 @@ final class Commands {
                 .orElse(1);
         List<UncheckedNode> known =
                 cluster.nodes.stream().filter(UncheckedNode::hasDirectory).toList();
-        List<Integer> to = cluster.some(
-                        Math.min(replicas, cluster.nodes.size()), known.size() < replicas ? cluster.nodes : known)
+        List<Integer> to = cluster
+                .some(Math.min(replicas, cluster.nodes.size()), known.size() < replicas ? cluster.nodes : known)
                 .stream()
                 .map(UncheckedNode::id)
                 .toList();

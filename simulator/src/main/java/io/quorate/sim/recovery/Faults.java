@@ -60,7 +60,9 @@ final class Faults {
                         .filter(other -> other != node)
                         .flatMap(other -> other.replica(GroupName.METADATA.groupId()).stream())
                         .filter(replica -> replica.appliedIndex() > 0
-                                && replica.core().membership().isVoter(replica.core().self()))
+                                && replica.core()
+                                        .membership()
+                                        .isVoter(replica.core().self()))
                         .count()
                 >= 2;
     }

@@ -43,15 +43,17 @@ final class GroupReader {
     }
 
     private void read(ReadSpec.From from) {
-        cluster.atLeaders(clients.partition().groupId(), node -> clients.read(node, from, 0, ReadConsistency.LEADER, result -> {
-            if (result.isRefusedAs(Refusal.Reason.TRIMMED)) {
-                read(new ReadSpec.From.Earliest());
-            } else if (result instanceof Result.Ok<List<LogEntry>> entries
-                    && !entries.value().isEmpty()) {
-                entries.value().forEach(entry -> processed.add(entry.payload()));
-                commit(entries.value().get(entries.value().size() - 1));
-            }
-        }));
+        cluster.atLeaders(
+                clients.partition().groupId(),
+                node -> clients.read(node, from, 0, ReadConsistency.LEADER, result -> {
+                    if (result.isRefusedAs(Refusal.Reason.TRIMMED)) {
+                        read(new ReadSpec.From.Earliest());
+                    } else if (result instanceof Result.Ok<List<LogEntry>> entries
+                            && !entries.value().isEmpty()) {
+                        entries.value().forEach(entry -> processed.add(entry.payload()));
+                        commit(entries.value().get(entries.value().size() - 1));
+                    }
+                }));
     }
 
     private void commit(LogEntry last) {

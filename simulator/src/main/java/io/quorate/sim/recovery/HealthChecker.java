@@ -65,7 +65,8 @@ final class HealthChecker {
                     .filter(node -> node.state() == NodeRecord.State.ACTIVE)
                     .count());
             registry.allPartitions()
-                    .forEach(partition -> wanted.put(partition.groupId(), partition.target().size()));
+                    .forEach(partition ->
+                            wanted.put(partition.groupId(), partition.target().size()));
         });
         return wanted;
     }
@@ -96,7 +97,8 @@ final class HealthChecker {
                             .replica(groupId)
                             .filter(replica -> !replica.core().self().equals(member))
                             .isPresent();
-                    long millis = absence.map(found -> now - found.sinceMillis()).orElse(0L);
+                    long millis =
+                            absence.map(found -> now - found.sinceMillis()).orElse(0L);
                     working += !isReplaced && millis < SHARED_MILLIS ? 1 : 0;
                     trusted += !isReplaced && millis < NOTICED_WITHIN_MILLIS ? 1 : 0;
                 }
@@ -123,10 +125,10 @@ final class HealthChecker {
 
     private Optional<Absence> absenceOf(Voter voter, RaftCore leader) {
         UncheckedNode node = cluster.nodeOf(voter.member());
-        Absence absence =
-                absences.getOrDefault(voter, new Absence(cluster.time.nowMillis(), leader.commitIndex()));
+        Absence absence = absences.getOrDefault(voter, new Absence(cluster.time.nowMillis(), leader.commitIndex()));
         boolean works = !faults.isSick(node)
-                && cluster.network.isOpen(node.id(), cluster.nodeOf(leader.self()).id())
+                && cluster.network.isOpen(
+                        node.id(), cluster.nodeOf(leader.self()).id())
                 && node.replica(voter.groupId())
                         .filter(replica -> !replica.isQuarantined())
                         .isPresent()

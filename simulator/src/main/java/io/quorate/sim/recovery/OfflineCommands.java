@@ -244,13 +244,17 @@ final class OfflineCommands {
     }
 
     private boolean recover(Shelf from, List<Integer> ids, Shelf now) {
-        cluster.note(0, "> recover from " + ids + (from.equals(now) ? "" : " as before recovery " + beforeRecoveries.indexOf(from)));
+        cluster.note(
+                0,
+                "> recover from " + ids
+                        + (from.equals(now) ? "" : " as before recovery " + beforeRecoveries.indexOf(from)));
         Map<Integer, SimulatedDisk> survivors = new TreeMap<>();
         Plan plan;
         try {
             StringJoiner reports = new StringJoiner("\n");
             for (int id : ids) {
-                SimulatedDisk disk = Objects.requireNonNull(from.disks().get(id)).snapshot(cluster.prng.nextLong());
+                SimulatedDisk disk =
+                        Objects.requireNonNull(from.disks().get(id)).snapshot(cluster.prng.nextLong());
                 inspect(disk).ifPresent(report -> {
                     reports.add(report.line());
                     survivors.put(id, disk);

@@ -127,14 +127,16 @@ public final class OperatorRun {
         waiting.forEach(faults::start);
         UncheckedNode last = waiting.get(0);
         while (!waiting.isEmpty()) {
-            Violation.require(cluster.time.nowMillis() < WHOLE_WITHIN_MILLIS, Invariant.CONVERGENCE, "no cluster is founded");
+            Violation.require(
+                    cluster.time.nowMillis() < WHOLE_WITHIN_MILLIS, Invariant.CONVERGENCE, "no cluster is founded");
             last = waiting.get(0);
             cluster.pass(1);
             waiting.removeIf(node -> node.sources().isPresent());
         }
         Optional<UncheckedNode> victim = Optional.of(last).filter(node -> cluster.oneIn(8));
         victim.ifPresent(faults::kill);
-        cluster.await("a leader", () -> cluster.leaderOf(GroupName.METADATA.groupId()).isPresent());
+        cluster.await(
+                "a leader", () -> cluster.leaderOf(GroupName.METADATA.groupId()).isPresent());
         commands.createTopic(3);
         commands.createTopic(cluster.oneIn(2) ? 1 : 3);
         if (cluster.oneIn(2)) {
@@ -247,8 +249,10 @@ public final class OperatorRun {
                 node.wipe();
                 continue;
             }
-            if (node.isUp() && node.api().viewOf("").metadata().failure().contains("was removed")
-                    && record != null && record.state() == NodeRecord.State.ADDED) {
+            if (node.isUp()
+                    && node.api().viewOf("").metadata().failure().contains("was removed")
+                    && record != null
+                    && record.state() == NodeRecord.State.ADDED) {
                 faults.kill(node);
                 node.wipe();
             }
@@ -267,7 +271,8 @@ public final class OperatorRun {
         for (PartitionClients partition : clients.present()) {
             if (cluster.nodes.stream()
                     .flatMap(node -> node.sources().stream())
-                    .flatMap(node -> node.replicas().replica(partition.partition().groupId()).stream())
+                    .flatMap(node ->
+                            node.replicas().replica(partition.partition().groupId()).stream())
                     .anyMatch(Replica::isQuarantined)) {
                 commands.acceptLoss(partition.partition());
             }
@@ -295,15 +300,20 @@ public final class OperatorRun {
 
     /** Copies of a backup from before and after a move can also leave a group with voters that do not exist. */
     private boolean needsRecovery(long groupId) {
-        Optional<TopicState.PartitionState> wanted = cluster.registry().flatMap(registry -> registry.partition(groupId));
+        Optional<TopicState.PartitionState> wanted =
+                cluster.registry().flatMap(registry -> registry.partition(groupId));
         if (wanted.isEmpty() && groupId != GroupName.METADATA.groupId()) {
             return false;
         }
         return cluster.leaderOf(groupId)
                 .map(leader -> leader.core().membership())
                 .filter(members -> !members.isJoint()
-                        && wanted.stream().allMatch(partition -> partition.isSettled() && partition.holders().equals(members.voters()))
-                        && members.voters().stream().allMatch(voter -> cluster.nodeOf(voter).replica(groupId).isPresent()))
+                        && wanted.stream()
+                                .allMatch(partition -> partition.isSettled()
+                                        && partition.holders().equals(members.voters()))
+                        && members.voters().stream()
+                                .allMatch(voter ->
+                                        cluster.nodeOf(voter).replica(groupId).isPresent()))
                 .isEmpty();
     }
 
@@ -318,10 +328,12 @@ public final class OperatorRun {
                         registry.topics().values().stream()
                                 .filter(topic -> !topic.isInternal()
                                         && topic.partitions().stream()
-                                                .anyMatch(partition -> partition.target().size() != topic.replicationFactor()))
+                                                .anyMatch(partition ->
+                                                        partition.target().size() != topic.replicationFactor()))
                                 .map(topic -> topic.name() + " is not resized"),
                         registry.nodes().values().stream()
-                                .filter(node -> node.state() == NodeRecord.State.LEAVING || node.state() == NodeRecord.State.ADDED)
+                                .filter(node -> node.state() == NodeRecord.State.LEAVING
+                                        || node.state() == NodeRecord.State.ADDED)
                                 .map(node -> node.node() + " is " + node.state()))
                 .flatMap(Function.identity())
                 .findFirst();

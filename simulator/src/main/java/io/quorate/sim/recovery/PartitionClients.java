@@ -130,7 +130,12 @@ final class PartitionClients {
     }
 
     /** @param maxRecords 0 for all */
-    void read(NodeApi node, ReadSpec.From from, long maxRecords, ReadConsistency consistency, Consumer<Result<List<LogEntry>>> answer) {
+    void read(
+            NodeApi node,
+            ReadSpec.From from,
+            long maxRecords,
+            ReadConsistency consistency,
+            Consumer<Result<List<LogEntry>>> answer) {
         List<LogEntry> all = new ArrayList<>();
         ReadSink sink = new ReadSink() {
             @Override
@@ -175,18 +180,21 @@ final class PartitionClients {
     /** Returns the first linearizable answer that is about the position, and not about the replica. */
     private Result<List<LogEntry>> ask(UncheckedCluster cluster, List<UncheckedNode> nodes, ReadSpec.From from) {
         List<Result<List<LogEntry>>> answers = new ArrayList<>();
-        cluster.await("a read of " + partition + " at " + nodes.stream().map(UncheckedNode::id).toList(), () -> {
-            nodes.forEach(node -> node.onLoop(
-                    runtime -> read(runtime.api(), from, 0, ReadConsistency.LINEARIZABLE_ANY_REPLICA, answer -> {
-                        if (answer instanceof Result.Ok
-                                || Stream.of(Reason.HISTORY_CHANGED, Reason.BEYOND_TAIL, Reason.TRIMMED)
-                                        .anyMatch(answer::isRefusedAs)) {
-                            answers.add(answer);
-                        }
-                    })));
-            cluster.pass(UncheckedCluster.STEP_MILLIS);
-            return !answers.isEmpty();
-        });
+        cluster.await(
+                "a read of " + partition + " at "
+                        + nodes.stream().map(UncheckedNode::id).toList(),
+                () -> {
+                    nodes.forEach(node -> node.onLoop(runtime ->
+                            read(runtime.api(), from, 0, ReadConsistency.LINEARIZABLE_ANY_REPLICA, answer -> {
+                                if (answer instanceof Result.Ok
+                                        || Stream.of(Reason.HISTORY_CHANGED, Reason.BEYOND_TAIL, Reason.TRIMMED)
+                                                .anyMatch(answer::isRefusedAs)) {
+                                    answers.add(answer);
+                                }
+                            })));
+                    cluster.pass(UncheckedCluster.STEP_MILLIS);
+                    return !answers.isEmpty();
+                });
         return answers.get(0);
     }
 

@@ -101,7 +101,10 @@ final class PartitionHistory {
     /** Begins a life with the records for which the plan vouches. Returns the number of the others. */
     int giveUp(Plan.Group planned) {
         int before = promised.size();
-        goBackTo(planned.verdict() == Plan.Verdict.COMPLETE ? promised() : promised().headMap(planned.safeOffset()));
+        goBackTo(
+                planned.verdict() == Plan.Verdict.COMPLETE
+                        ? promised()
+                        : promised().headMap(planned.safeOffset()));
         return before - promised.size();
     }
 
@@ -114,12 +117,13 @@ final class PartitionHistory {
         SortedMap<Long, LogEntry> stored = new TreeMap<>();
         log.forEach(entry -> stored.put(entry.baseOffset(), entry));
         // The records that it has are compared when they are read.
-        before.tailMap(trimmedBelow).forEach((offset, batch) -> Violation.require(
-                stored.containsKey(offset),
-                Invariant.ACKNOWLEDGED_IS_IN_LOG,
-                "%s lacks the record that was acknowledged at offset %d",
-                partition,
-                offset));
+        before.tailMap(trimmedBelow)
+                .forEach((offset, batch) -> Violation.require(
+                        stored.containsKey(offset),
+                        Invariant.ACKNOWLEDGED_IS_IN_LOG,
+                        "%s lacks the record that was acknowledged at offset %d",
+                        partition,
+                        offset));
         return before.size();
     }
 }

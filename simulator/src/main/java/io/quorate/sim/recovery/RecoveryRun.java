@@ -190,7 +190,8 @@ public final class RecoveryRun {
                 .forEach(node -> node.onLoop(runtime -> runtime.noteCommitted(() -> {})));
         cluster.pass(UncheckedCluster.STEP_MILLIS);
         survivors.forEach(UncheckedNode::crash);
-        if (prng.nextInt(4) == 0 && cluster.rot(cluster.any(survivors).disk(), cluster.any(List.copyOf(clients.keySet())), prng)) {
+        if (prng.nextInt(4) == 0
+                && cluster.rot(cluster.any(survivors).disk(), cluster.any(List.copyOf(clients.keySet())), prng)) {
             sightings.add(Sighting.ROT);
             clients.values().forEach(partition -> partition.history().onDamage());
         }
@@ -216,11 +217,7 @@ public final class RecoveryRun {
                 node.disk().crashAfter(1 + prng.nextInt(80));
             }
             try {
-                Recovery.apply(
-                        node.disk(),
-                        MachineDisk.DATA_DIRECTORY,
-                        Optional.of(plan),
-                        cluster.wallMillis());
+                Recovery.apply(node.disk(), MachineDisk.DATA_DIRECTORY, Optional.of(plan), cluster.wallMillis());
                 isDone = true;
             } catch (SimulatedCrash | RuntimeException crash) {
                 if (!node.disk().isDown()) {

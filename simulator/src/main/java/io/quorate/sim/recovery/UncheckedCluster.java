@@ -59,7 +59,8 @@ final class UncheckedCluster {
     private long events;
     private long offMillis;
 
-    UncheckedCluster(Prng prng, SimulationOptions options, int founderCount, int machines, boolean mayRot, Timeline timeline) {
+    UncheckedCluster(
+            Prng prng, SimulationOptions options, int founderCount, int machines, boolean mayRot, Timeline timeline) {
         this.prng = prng;
         this.mayRot = mayRot;
         this.timeline = timeline;
@@ -88,7 +89,8 @@ final class UncheckedCluster {
     /** Sends a request to every node that believes to lead a group. */
     void atLeaders(long groupId, Consumer<NodeApi> request) {
         nodes.stream()
-                .filter(node -> node.replica(groupId).filter(Replica::isReadyLeader).isPresent())
+                .filter(node ->
+                        node.replica(groupId).filter(Replica::isReadyLeader).isPresent())
                 .forEach(node -> node.onLoop(runtime -> request.accept(runtime.api())));
     }
 
@@ -188,8 +190,9 @@ final class UncheckedCluster {
                             group.commitIndex(),
                             group.lastIndex(),
                             node.replica(group.groupId())
-                                    .map(replica -> MemberId.readable(replica.core().self() + " in "
-                                            + replica.core().membership()))
+                                    .map(replica ->
+                                            MemberId.readable(replica.core().self() + " in "
+                                                    + replica.core().membership()))
                                     .orElse(""),
                             group.failure())));
         }

@@ -98,16 +98,17 @@ final class VoterChecker implements ReplicaObserver {
     /** Forgets all voters but the present ones. */
     void onWhole(List<Long> groupIds) {
         electorates.clear();
-        groupIds.forEach(groupId ->
-                cluster.leaderOf(groupId).ifPresent(leader -> note(groupId, leader.core().membership())));
+        groupIds.forEach(groupId -> cluster.leaderOf(groupId)
+                .ifPresent(leader -> note(groupId, leader.core().membership())));
     }
 
     /** The groups that may have lost the disks of a majority. Only a recovery can help those. */
     Set<Long> beyondRepair() {
         Set<Integer> lost = faults.lost();
         return electorates.stream()
-                .filter(voters -> 2 * voters.nodes().stream().filter(lost::contains).count()
-                        >= voters.nodes().size())
+                .filter(voters ->
+                        2 * voters.nodes().stream().filter(lost::contains).count()
+                                >= voters.nodes().size())
                 .map(Electorate::groupId)
                 .collect(Collectors.toCollection(TreeSet::new));
     }

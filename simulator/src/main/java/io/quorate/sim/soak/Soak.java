@@ -141,11 +141,14 @@ public final class Soak {
         for (SoakTally.Failure failure : failures.subList(0, Math.min(MINIMISED_MAX, failures.size()))) {
             boolean hasOperator = OperatorRun.takes(failure.seed());
             Path file = options.directory()
-                    .resolve(String.format(Locale.ROOT, "0x%X.%s", failure.seed(), hasOperator ? "timeline" : "scenario"));
+                    .resolve(String.format(
+                            Locale.ROOT, "0x%X.%s", failure.seed(), hasOperator ? "timeline" : "scenario"));
             Files.createDirectories(options.directory());
             Files.writeString(
                     file,
-                    hasOperator ? OperatorRun.describe(failure.seed()) : Replay.minimise(Scenario.ofSeed(failure.seed())));
+                    hasOperator
+                            ? OperatorRun.describe(failure.seed())
+                            : Replay.minimise(Scenario.ofSeed(failure.seed())));
             out.println("see " + file);
         }
     }
