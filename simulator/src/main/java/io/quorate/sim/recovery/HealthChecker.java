@@ -34,8 +34,11 @@ final class HealthChecker {
 
     private record Voter(long groupId, long term, NodeId member) {}
 
-    /** @param awaitedIndex the voter counts again once it has this entry */
-    private record Absence(long sinceMillis, long awaitedIndex) {}
+    /**
+     * @param isFit whether the voter only lags. A voter that returns from a fault gets new time to catch up
+     * @param awaitedIndex the voter counts again once it has this entry
+     */
+    private record Absence(long sinceMillis, boolean isFit, long awaitedIndex) {}
 
     private final UncheckedCluster cluster;
     private final Faults faults;
@@ -125,17 +128,16 @@ final class HealthChecker {
 
     private Optional<Absence> absenceOf(Voter voter, RaftCore leader) {
         UncheckedNode node = cluster.nodeOf(voter.member());
-        Absence absence = absences.getOrDefault(voter, new Absence(cluster.time.nowMillis(), leader.commitIndex()));
-        boolean works = !faults.isSick(node)
-                && cluster.network.isOpen(
-                        node.id(), cluster.nodeOf(leader.self()).id())
-                && node.replica(voter.groupId())
-                        .filter(replica -> !replica.isQuarantined())
-                        .isPresent()
-                && leader.followers().stream()
-                        .noneMatch(follower -> follower.follower().equals(voter.member())
-                                && follower.matchIndex() < absence.awaitedIndex());
-        return works ? Optional.empty() : Optional.of(absence);
+        boolean isFit = !faults.isSick(node)
+                && cluster.network.isOpen(node.id(), cluster.nodeOf(leader.self()).id())
+                && node.replica(voter.groupId()).isPresent();
+        Absence absence = Optional.ofNullable(absences.get(voter))
+                .filter(earlier -> earlier.isFit() == isFit)
+                .orElseGet(() -> new Absence(cluster.time.nowMillis(), isFit, leader.commitIndex()));
+        boolean lags = leader.followers().stream()
+                .anyMatch(follower ->
+                        follower.follower().equals(voter.member()) && follower.matchIndex() < absence.awaitedIndex());
+        return isFit && !lags ? Optional.empty() : Optional.of(absence);
     }
 
     /** Asks a node for the status, and checks the answer when it comes. */
@@ -153,6 +155,7 @@ final class HealthChecker {
             sentence = status.getSentence();
             cluster.note(0, "n" + node.id() + " says " + sentence);
         }
+        observe();
         boolean isHealthy = status.getHealth() == Health.HEALTH_HEALTHY;
         healthyAskedAt = isHealthy ? asked : -1;
         fragileSince.forEach((groupId, since) -> {
