@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -100,6 +101,21 @@ class HealthOfVotersTest {
                 explanation.findings().stream()
                         .filter(finding -> finding.severity() == Finding.Severity.OUTAGE)
                         .toList());
+    }
+
+    @Test
+    @DisplayName("is degraded while a change of voters is not committed, and so still needs the only former voter")
+    void jointChange() {
+        long groupId =
+                cluster.create("orders", 1, 1, 0).value().partitions().get(0).groupId();
+        VirtualNode leader = cluster.leader(new TopicPartition("orders", 0));
+        BooleanSupplier isJoint =
+                () -> leader.api().view().localGroups().get(0).voters().size() == 3;
+        cluster.network().drop((from, message) -> isFor(groupId, message) && isJoint.getAsBoolean());
+        cluster.alter("orders", TopicSettings.Change.NONE, 0, 3);
+        cluster.await("the joint entry", isJoint);
+
+        assertEquals(DEGRADED, status().getSentence());
     }
 
     private void withhold(TopicPartition partition, VirtualNode follower) {

@@ -129,7 +129,8 @@ final class HealthChecker {
     private Optional<Absence> absenceOf(Voter voter, RaftCore leader) {
         UncheckedNode node = cluster.nodeOf(voter.member());
         boolean isFit = !faults.isSick(node)
-                && cluster.network.isOpen(node.id(), cluster.nodeOf(leader.self()).id())
+                && cluster.network.isOpen(
+                        node.id(), cluster.nodeOf(leader.self()).id())
                 && node.replica(voter.groupId()).isPresent();
         Absence absence = Optional.ofNullable(absences.get(voter))
                 .filter(earlier -> earlier.isFit() == isFit)

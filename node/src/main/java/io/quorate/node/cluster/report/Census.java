@@ -131,8 +131,12 @@ final class Census {
                 .setGroupId(groupId)
                 .setRole(whole.getRole())
                 .setLeaderId(whole.getLeaderId())
-                .setLastIndex(whole.getLastIndex())
-                .addAllVoters(whole.getVotersList());
+                .setLastIndex(whole.getLastIndex());
+        // The former voters are needed until a change is committed.
+        (core.membership().isJoint()
+                        ? core.membership().outgoing()
+                        : core.membership().voters())
+                .forEach(voter -> group.addVoters(MemberId.node(voter).value()));
         whole.getFollowersList().stream().filter(Voters::lags).forEach(group::addFollowers);
         return hasWantedVoters && group.getFollowersCount() == 0 ? Optional.empty() : Optional.of(group.build());
     }
