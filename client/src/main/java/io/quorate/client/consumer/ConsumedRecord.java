@@ -27,7 +27,8 @@ public record ConsumedRecord(
      * The offset before which a consumer takes all records of a partition for processed.
      *
      * @param fromCheckpoint whether a {@link CheckpointSource} has named the offset, and not the commit of a group
-     * @param afterChangedHistory whether the application has sought another position after HISTORY_CHANGED
+     * @param afterChangedHistory whether the application has sought another position after HISTORY_CHANGED, or the
+     *     record follows a recovery or a restore and the group's commit is not known to follow it too
      */
     public record Origin(long offset, boolean fromCheckpoint, boolean afterChangedHistory) {
         /** The application has chosen the place, by its configuration or by a seek. */

@@ -24,8 +24,9 @@ import org.slf4j.LoggerFactory;
  * throws instead of leaving a hole. If the store is only behind the commit at which a group goes on, the handler logs a
  * warning, since a reset forwards looks the same; see {@link #strict}. Thread-safe if the store and the effect are.
  *
- * <p>After HISTORY_CHANGED, new records have offsets before the checkpoint. The handler applies them if the store keeps
- * {@linkplain StoredCheckpoint generations}, or if it has stored that checkpoint itself. Otherwise it throws.
+ * <p>After a {@linkplain Origin#afterChangedHistory changed history}, new records have offsets before the checkpoint.
+ * The handler applies them if their generation is above the checkpoint's. It knows that one if the store keeps
+ * {@linkplain StoredCheckpoint generations}, or if it has stored the checkpoint itself. Otherwise it throws.
  *
  * @param <T> an open transaction of the store
  */
@@ -47,9 +48,6 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
 
     /** The last checkpoint that this handler has stored. */
     private record Applied(StoredCheckpoint checkpoint, Origin origin) {}
-
-    /** A recovery or a restore raises a partition's generation by at least this much. */
-    private static final long GENERATIONS_OF_A_BREAK = 1_000_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(IdempotentHandler.class);
 
@@ -172,25 +170,30 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
         return stored.lastGeneration() == 0 && own != null && isOwn ? own.checkpoint() : stored;
     }
 
-    /** Without a generation, a record from after a break may be processed, or may only have the offset of a lost one. */
+    /** A record from after a break may be processed, or may only have the offset of a lost one. */
     private void checkSameHistory(StoredCheckpoint stored, List<ConsumedRecord> records) {
-        Optional<ConsumedRecord> unsure = records.stream()
-                .filter(record -> stored.lastGeneration() == 0
-                        && record.received().generation() >= GENERATIONS_OF_A_BREAK
-                        && stored.covers(record))
-                .findFirst();
+        List<ConsumedRecord> unsure = records.stream().filter(stored::isUnsureOf).toList();
         if (unsure.isEmpty()) {
             return;
         }
-        ConsumedRecord first = unsure.get();
-        Applied own = applied.get(first.partition());
-        String doubt = "the checkpoint of " + first.partition() + " is at offset "
-                + stored.checkpoint().nextOffset() + " and has no generation, but the records from offset "
-                + first.offset() + " on were appended after a recovery or a restore";
+        ConsumedRecord first = unsure.get(0);
+        long next = stored.checkpoint().nextOffset();
+        boolean hasGeneration = stored.lastGeneration() != 0;
+        String doubt = "the checkpoint of " + first.partition() + " is at offset " + next
+                + (hasGeneration ? " and may be from a lost history" : " and has no generation")
+                + ", but the records from offset " + first.offset() + " on were appended after a recovery or a restore";
         String cure = "set the stored checkpoint to offset " + first.offset();
-        if (first.origin().afterChangedHistory()
-                && (own == null || !own.origin().equals(first.origin()))) {
-            throw new CheckpointException(doubt + ". To process them, " + cure);
+        Applied own = applied.get(first.partition());
+        // A rival has moved the checkpoint on from one that this handler has stored in the same history.
+        boolean isOvertaken = !hasGeneration && own != null && own.origin().equals(first.origin());
+        if (!isOvertaken && unsure.stream().anyMatch(record -> record.origin().afterChangedHistory())) {
+            throw new CheckpointException(
+                    doubt + ". If they are processed, seek to offset " + next + ". To process them, " + cure);
+        }
+        if (hasGeneration && unsure.stream().anyMatch(stored::endsWith)) {
+            throw new CheckpointException("the checkpoint of " + first.partition() + " at offset " + next
+                    + " is from a history that a recovery or a restore has lost, and new records lie before it. Open a"
+                    + " new consumer with ConsumerConfig.withCheckpoints, which is told where they begin");
         }
         LOG.warn("{}. The handler takes them for processed. If the checkpoint is older than they are, {}", doubt, cure);
     }

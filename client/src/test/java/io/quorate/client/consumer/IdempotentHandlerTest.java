@@ -130,6 +130,49 @@ class IdempotentHandlerTest {
                         .lastGeneration());
     }
 
+    @ParameterizedTest(name = "generation {0}")
+    @ValueSource(longs = {130_002_000, 131_900_000})
+    @DisplayName("throws at new records whose generation is below that of the lost ones, and applies them after the cure")
+    void lowerGeneration(long generation) throws Exception {
+        handler.handle(records(1, 0, 4, 132_001_200, Origin.NONE));
+        List<ConsumedRecord> restored = records(1, 1, 3, generation, new Origin(0, false, true));
+
+        assertFalse(store.loadWithGeneration(ORDERS).orElseThrow().covers(restored.get(0)));
+        String told = assertThrows(IllegalStateException.class, () -> handler.handle(restored))
+                .getMessage();
+        assertTrue(told.endsWith("set the stored checkpoint to offset 1"), told);
+
+        execute("UPDATE quorate_checkpoints SET next_offset = 1");
+        handler.handle(restored);
+        assertEquals(List.of(0L, 1L, 1L, 2L, 2L, 3L), booked());
+    }
+
+    @Test
+    @DisplayName("does not pass a checkpoint whose last record has become one of a lower generation")
+    void lowerGenerationUntold() throws Exception {
+        handler.handle(records(1, 0, 4, 132_001_200, Origin.NONE));
+
+        String told = assertThrows(
+                        IllegalStateException.class, () -> handler.handle(records(1, 3, 6, 130_002_000, Origin.NONE)))
+                .getMessage();
+
+        assertTrue(told.contains("ConsumerConfig.withCheckpoints"), told);
+        assertEquals(List.of(0L, 1L, 2L, 3L), booked());
+    }
+
+    @Test
+    @DisplayName("doubles nothing if records come again from before an election, or from between two breaks")
+    void earlierGenerations() throws Exception {
+        handler.handle(records(1, 0, 1, 130_000_000, Origin.NONE));
+        handler.handle(records(1, 1, 2, 132_001_200, Origin.NONE));
+        handler.handle(records(1, 2, 3, 132_001_203, Origin.NONE));
+
+        restarted().handle(records(1, 0, 1, 130_000_000, Origin.NONE));
+        restarted().handle(records(1, 1, 2, 132_001_200, new Origin(0, false, true)));
+
+        assertEquals(List.of(0L, 1L, 2L), booked());
+    }
+
     @Test
     @DisplayName("keeps generations in a table that was created after the store's first use had failed")
     void tableCreatedLate() throws Exception {

@@ -3,17 +3,22 @@ package io.quorate.client.internal.consumer;
 
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Kind;
+import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.ConsumedRecord.Origin;
 import io.quorate.client.consumer.Gap;
+import io.quorate.client.consumer.TopicPartition;
+import io.quorate.client.internal.checkpoint.Generations;
 import io.quorate.client.internal.reader.PartitionFeed;
 import io.quorate.client.internal.reader.PartitionFeed.Obstacle;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /** Takes the records of one claimed partition in order, and stops at its gaps. Polling thread only. */
@@ -32,6 +37,10 @@ final class Cursor {
     private Position start = Position.earliest();
 
     private Origin origin = Origin.NONE;
+    /** The generation of the group's commit, if that is the origin; 0 if it has none. */
+    private OptionalLong commitGeneration = OptionalLong.empty();
+    /** The offset to go on from, once the next record has shown that no break lies before it. */
+    private OptionalLong checkpointInDoubt = OptionalLong.empty();
     /** Whether the application was told that the partition's history has changed. */
     private boolean historyChanged;
 
@@ -61,13 +70,25 @@ final class Cursor {
         moveTo(position);
     }
 
-    /** Begins where earlier work has ended. */
-    void beginAt(Origin end, long lastGeneration) {
-        moveTo(Position.offset(end.offset()), lastGeneration);
-        if (end.fromCheckpoint()) {
-            parts.onLoop(claim::dropFloor);
-        }
-        origin = end;
+    void beginAtCommit(long offset, long lastGeneration) {
+        moveTo(Position.offset(offset), lastGeneration);
+        origin = new Origin(offset, false);
+        commitGeneration = OptionalLong.of(lastGeneration);
+    }
+
+    void beginAtCheckpoint(long offset, long lastGeneration) {
+        moveTo(Position.offset(offset), lastGeneration);
+        parts.onLoop(claim::dropFloor);
+        origin = new Origin(offset, true);
+    }
+
+    /**
+     * Begins at a checkpoint beyond the group's commit, if neither has a generation. The coordinator may have moved the
+     * commit back to a break, and the checkpoint would then skip new records. The record at the commit tells.
+     */
+    void beginAtCheckpointUnlessLost(long offset, long commit) {
+        moveTo(Position.offset(commit));
+        checkpointInDoubt = OptionalLong.of(offset);
     }
 
     /** Begins before a gap. */
@@ -94,6 +115,8 @@ final class Cursor {
         gap = Optional.empty();
         start = position;
         origin = Origin.NONE;
+        commitGeneration = OptionalLong.empty();
+        checkpointInDoubt = OptionalLong.empty();
         long offset = position instanceof Position.Offset named ? named.offset() : Claim.NONE;
         claim.generations().restart(offset, lastGeneration);
         claim.moveTo(offset);
@@ -182,9 +205,13 @@ final class Cursor {
 
     private void decode(PartitionFeed feed, boolean idle) {
         List<ConsumedRecord> records = feed.read(
-                parts.config().maxPollRecords(),
+                checkpointInDoubt.isPresent() ? 1 : parts.config().maxPollRecords(),
                 (record, appendTimeMillis) -> new ConsumedRecord(
-                        claim.partition(), claim.groupId(), claim.token(), appendTimeMillis, record, origin));
+                        claim.partition(), claim.groupId(), claim.token(), appendTimeMillis, record, originOf(record.generation())));
+        if (checkpointInDoubt.isPresent() && !records.isEmpty()) {
+            settleDoubt(feed, records.get(0), checkpointInDoubt.getAsLong());
+            return;
+        }
         noteGenerations(records);
         decoded.addAll(records);
         Obstacle obstacle = idle && decoded.isEmpty() ? feed.obstacle().orElse(null) : null;
@@ -194,6 +221,32 @@ final class Cursor {
         } else if (obstacle instanceof Obstacle.Failed failed) {
             onFailure(feed, failed.error());
         }
+    }
+
+    /** A group that goes on across a break is not told, so its handler must not trust an older checkpoint. */
+    private Origin originOf(long generation) {
+        return commitGeneration.isPresent() && Generations.haveBreakBetween(commitGeneration.getAsLong(), generation)
+                ? new Origin(origin.offset(), false, true)
+                : origin;
+    }
+
+    private void settleDoubt(PartitionFeed feed, ConsumedRecord first, long checkpoint) {
+        if (!Generations.haveBreakBetween(0, first.received().generation())) {
+            beginAtCheckpoint(checkpoint, 0);
+            return;
+        }
+        TopicPartition name = claim.partition();
+        String message = "the checkpoint of " + name + " is at offset " + checkpoint + " and has no generation, but the"
+                + " group has gone back, and the records from offset " + first.offset() + " on were appended after a"
+                + " recovery or a restore; seek to that offset, or to the checkpoint if they are processed";
+        Map<String, String> metadata = Map.of(
+                "next_offset", Long.toString(first.offset()),
+                "topic", name.topic(),
+                "partition", Integer.toString(name.partition()));
+        onFailure(
+                feed,
+                new QuorateException(
+                        Kind.HISTORY_CHANGED.name(), message, false, Outcome.NOT_APPLIED, null, metadata, null));
     }
 
     private void noteGenerations(List<ConsumedRecord> records) {
@@ -238,7 +291,12 @@ final class Cursor {
     }
 
     private void offer(Gap found) {
-        parts.config().gapHandler().onGap(found);
+        if (checkpointInDoubt.isEmpty()) {
+            parts.config().gapHandler().onGap(found);
+        } else if (found.nextOffset() >= checkpointInDoubt.getAsLong()) {
+            // No record is left before the checkpoint. The rest of the gap is found again from there.
+            beginAtCheckpoint(checkpointInDoubt.getAsLong(), 0);
+        }
         // The gap is gone if the handler has sought another position.
         if (gap.isPresent()) {
             gap = Optional.empty();

@@ -7,7 +7,6 @@ import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.CheckpointSource;
-import io.quorate.client.consumer.ConsumedRecord.Origin;
 import io.quorate.client.consumer.Consumer;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.Gap;
@@ -170,7 +169,7 @@ final class Cursors {
             // A commit of offset 0 may be a pinned start, so it does not prove that any member has reported the gap.
             resume(cursor, earlier, 0);
         } else if (claim.isInherited()) {
-            cursor.beginAt(new Origin(start, false), claim.committedGeneration(start));
+            cursor.beginAtCommit(start, claim.committedGeneration(start));
         } else if (start != Claim.NONE) {
             cursor.moveTo(Position.offset(start));
         } else {
@@ -183,8 +182,13 @@ final class Cursors {
         Claim claim = cursor.claim();
         if (checkpoint.groupId() == 0 || checkpoint.groupId() == claim.groupId()) {
             long offset = checkpoint.nextOffset();
-            cursor.beginAt(
-                    new Origin(offset, true), lastGeneration == 0 ? claim.committedGeneration(offset) : lastGeneration);
+            long commit = claim.isInherited() ? claim.startOffset() : offset;
+            if (lastGeneration == 0 && commit < offset && claim.committedGeneration(commit) == 0) {
+                cursor.beginAtCheckpointUnlessLost(offset, commit);
+            } else {
+                cursor.beginAtCheckpoint(
+                        offset, lastGeneration == 0 ? claim.committedGeneration(offset) : lastGeneration);
+            }
         } else if (checkpoint.groupId() < claim.groupId()) {
             cursor.beginAt(new Gap.Recreated(claim.partition(), checkpoint.nextOffset()));
         } else {
