@@ -35,7 +35,7 @@ public final class Breaks {
     /**
      * A break in a partition's log.
      *
-     * @param generation the first one after it; 0 if the break is trimmed
+     * @param generation the first one after it; if the break is trimmed, the last one that was trimmed
      * @param offset the first one after it
      * @param sinceMillis no record from that offset on was appended earlier
      */

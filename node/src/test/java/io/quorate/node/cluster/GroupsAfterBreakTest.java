@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.ClassicGroupApi;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupMembers.Assigned;
@@ -18,6 +19,7 @@ import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.Payload;
 import io.quorate.raft.message.AppendRequest;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GroupsAfterBreakTest {
     private static final int KEPT = 4;
     private static final int SEEN = 10;
+    private static final int TRIMMED = 8;
+    private static final byte QUESTION_FOR_BREAKS = 12;
 
     private final VirtualCluster cluster = VirtualCluster.started(3);
     private final VirtualRecovery operator = new VirtualRecovery(cluster);
@@ -195,6 +199,137 @@ class GroupsAfterBreakTest {
                 .value();
 
         assertEquals(KEPT, fetched());
+    }
+
+    @Test
+    @DisplayName("goes back to the first record that is kept, if the break is trimmed before the coordinator hears of it")
+    void trimmedBreak() {
+        VirtualGroup elsewhere = groupElsewhere();
+        elsewhere.commit(orders, SEEN).value();
+        cluster.run(10_000);
+        loseQuestionsForBreaks();
+        recover();
+        trimBreak();
+
+        letQuestionsPass();
+
+        assertEquals(TRIMMED, elsewhere.committed(orders));
+    }
+
+    @Test
+    @DisplayName("goes back if a reader commits it with the generation of a lost record, after the break was trimmed")
+    void lateCommitAfterTrim() {
+        recover();
+        trimBreak();
+
+        group.replace(OffsetApi.Sender.NO_MEMBER, new OffsetApi.Offset(orders, SEEN, generation, ""))
+                .value();
+
+        assertEquals(TRIMMED, fetched());
+    }
+
+    @ParameterizedTest(name = "with a generation: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("stays if it was committed for new records, and the break is trimmed")
+    void newCommitAfterTrim(boolean hasGeneration) {
+        recover();
+        int newGeneration = trimBreak();
+
+        int named = hasGeneration ? newGeneration : OffsetApi.NO_EPOCH;
+        group.replace(OffsetApi.Sender.NO_MEMBER, new OffsetApi.Offset(orders, SEEN, named, ""))
+                .value();
+
+        assertEquals(SEEN, fetched());
+    }
+
+    /** Returns the generation of the records that are kept. */
+    private int trimBreak() {
+        // Only whole segments are deleted. The last of these records begins the second one.
+        for (int offset = KEPT; offset <= TRIMMED; offset++) {
+            assertEquals(offset, cluster.append(orders, plain("x".repeat(60_000))).baseOffset);
+        }
+        int keptIn = append(SEEN);
+        cluster.trim(orders, TRIMMED).value();
+        Path log = Path.of("/data/groups/" + VirtualCluster.marks(home, orders).groupId());
+        cluster.await("the first segment to be deleted", () -> home.disk().list(log).stream()
+                .noneMatch(file -> file.matches("0*1[.]log")));
+        return keptIn;
+    }
+
+    @ParameterizedTest(name = "with a generation: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("goes back to the second of two breaks if it has read on after the first")
+    void twoBreaks(boolean hasGeneration) {
+        group.commit(orders, SEEN).value();
+        recover();
+        append(2);
+        early = home.snapshot();
+        int between = append(SEEN);
+        int named = hasGeneration ? between : OffsetApi.NO_EPOCH;
+        group.replace(OffsetApi.Sender.NO_MEMBER, new OffsetApi.Offset(orders, SEEN, named, ""))
+                .value();
+
+        recover();
+        append(2 * SEEN);
+
+        assertEquals(KEPT + 2, fetched());
+    }
+
+    @ParameterizedTest(name = "with {0} records between them")
+    @ValueSource(ints = {0, 2})
+    @DisplayName("goes back to the first of two breaks if it is from before both")
+    void beforeTwoBreaks(int between) {
+        recover();
+        IntStream.range(0, between).forEach(record -> append(1));
+        early = home.snapshot();
+        recover();
+        append(2 * SEEN);
+
+        group.replace(OffsetApi.Sender.NO_MEMBER, new OffsetApi.Offset(orders, SEEN, generation, ""))
+                .value();
+
+        assertEquals(KEPT, fetched());
+    }
+
+    @Test
+    @DisplayName("goes back to the first of two breaks if its lost history had a generation between theirs")
+    void generationBetweenTwoBreaks() {
+        VirtualGroup elsewhere = groupElsewhere();
+        // As from a history that has had two breaks of its own.
+        long lost = Breaks.after(Breaks.after(generation, cluster.currentTimeMillis()), cluster.currentTimeMillis());
+        elsewhere
+                .replace(OffsetApi.Sender.NO_MEMBER, new OffsetApi.Offset(orders, SEEN, (int) lost, ""))
+                .value();
+        loseQuestionsForBreaks();
+        recover();
+        assertTrue(Breaks.lieBetween(append(2), lost));
+        early = home.snapshot();
+        recover();
+        assertTrue(append(2 * SEEN) > lost);
+
+        letQuestionsPass();
+
+        assertEquals(KEPT, elsewhere.committed(orders));
+    }
+
+    /** A group whose coordinator has to ask another node for the breaks. */
+    private VirtualGroup groupElsewhere() {
+        return IntStream.range(0, 100)
+                .mapToObj(number -> new VirtualGroup(cluster, "group-" + number))
+                .filter(candidate -> candidate.coordinator() != home)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private void loseQuestionsForBreaks() {
+        cluster.network()
+                .drop((from, message) -> message instanceof PeerMessage.Question question
+                        && question.body().toByteArray()[0] == QUESTION_FOR_BREAKS);
+    }
+
+    private void letQuestionsPass() {
+        cluster.network().drop((from, message) -> false);
+        cluster.run(5_000);
     }
 
     @Test

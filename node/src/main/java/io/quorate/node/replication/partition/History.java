@@ -187,8 +187,9 @@ final class History {
         long trimmed = lastTrimmedIndex();
         // By the index after each break: its generation.
         Map<Long, Long> starts = new TreeMap<>();
-        if (Breaks.lieBetween(0, terms.termAt(trimmed))) {
-            starts.put(trimmed + 1, 0L);
+        long trimmedTerm = terms.termAt(trimmed);
+        if (Breaks.lieBetween(0, trimmedTerm)) {
+            starts.put(trimmed + 1, trimmedTerm);
         }
         for (long index = applied; index > trimmed; ) {
             long term = terms.termAt(index);
@@ -206,18 +207,18 @@ final class History {
                         groupId,
                         generation,
                         starts.entrySet().stream()
-                                .map(start -> place(log, start.getValue(), start.getKey(), applied)
+                                .map(start -> place(log, start.getValue(), start.getValue() == trimmedTerm, start.getKey(), applied)
                                         .orElse(new Breaks.Place(start.getValue(), end, nowMillis)))
                                 .toList()),
                 answer);
     }
 
     /** Empty if no record follows. Runs on the read thread. Only the entries of elections and trims come before one. */
-    private static Optional<Breaks.Place> place(LogStore log, long generation, long fromIndex, long toIndex) {
+    private static Optional<Breaks.Place> place(LogStore log, long generation, boolean isTrimmed, long fromIndex, long toIndex) {
         for (long index = fromIndex; index <= toIndex; index++) {
             LogEntry entry = log.read(index, index, 0).get(0);
             if (entry.type() == EntryType.RECORDS) {
-                long sinceMillis = entry.timestampMillis() - (generation == 0 ? SKEW_MILLIS : 0);
+                long sinceMillis = entry.timestampMillis() - (isTrimmed ? SKEW_MILLIS : 0);
                 return Optional.of(new Breaks.Place(generation, entry.baseOffset(), sinceMillis));
             }
         }

@@ -129,12 +129,15 @@ public final class KnownBreaks {
     }
 
     /**
-     * A commit without a generation of this log tells by its time: nobody reads a record before it is appended. A record
-     * that a wrong clock has dated in the future tells nothing, since every commit would seem older.
+     * A commit tells by its generation if that is below the break's, or has followed it by elections. A generation far
+     * above may be from a lost history with breaks of its own. Such a commit tells by its time, like one without a
+     * generation: nobody reads a record before it is appended. A record that a wrong clock has dated in the future tells
+     * nothing, since every commit would seem older.
      */
     private boolean predates(StoredOffset stored, Breaks.Place found, long newestGeneration) {
-        return found.generation() > 0 && stored.leaderEpoch() > 0 && stored.leaderEpoch() <= newestGeneration
-                ? stored.leaderEpoch() < found.generation()
+        long generation = stored.leaderEpoch();
+        return generation > 0 && generation <= newestGeneration && !Breaks.lieBetween(found.generation(), generation)
+                ? generation < found.generation()
                 : stored.timeMillis() < found.sinceMillis()
                         && found.sinceMillis() <= time.millis() + ClusterClock.FUTURE_MILLIS;
     }
