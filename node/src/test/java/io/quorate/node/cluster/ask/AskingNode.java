@@ -16,6 +16,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** The questions of node 1. The test plays node 2. */
@@ -47,20 +48,37 @@ public final class AskingNode {
         return Payload.wrap(HexFormat.of().parseHex(hex));
     }
 
+    /** Asks a question that only its codec can make. */
+    public interface Asker<T> {
+        void ask(Questions questions, NodeId to, Consumer<Result<T>> answer);
+    }
+
     /** Checks that a node writes and reads these bytes, when it asks and when it answers. */
     public static <T, Q extends Question<T>> void assertBytes(
             Q question, Function<FieldReader, Q> reader, String questionHex, Result<T> result, String answerHex) {
+        assertBytesOfCodec(
+                (questions, to, answer) -> questions.ask(to, question, 0, answer),
+                questions -> questions.<T, Q>register(question.kind(), reader, (read, answer) -> {
+                    assertEquals(question, read);
+                    answer.accept(result);
+                }),
+                questionHex,
+                result,
+                answerHex);
+    }
+
+    /** @param register lets the node answer the question with {@code result} */
+    public static <T> void assertBytesOfCodec(
+            Asker<T> asker, Consumer<Questions> register, String questionHex, Result<T> result, String answerHex) {
         AskingNode node = new AskingNode(400);
-        List<Result<T>> answers = node.ask(question);
+        List<Result<T>> answers = new ArrayList<>();
+        asker.ask(node.questions, PEER, answers::add);
         PeerMessage.Exchange asked = node.sent.remove();
         assertEquals(bytes(questionHex), asked.body());
         node.questions.deliver(PEER, new PeerMessage.Answer(asked.id(), bytes(answerHex)));
         assertEquals(List.of(result), answers);
 
-        node.questions.<T, Q>register(question.kind(), reader, (read, answer) -> {
-            assertEquals(question, read);
-            answer.accept(result);
-        });
+        register.accept(node.questions);
         node.questions.deliver(PEER, new PeerMessage.Question(9, bytes(questionHex)));
         assertEquals(new PeerMessage.Answer(9, bytes(answerHex)), node.sent.remove());
     }

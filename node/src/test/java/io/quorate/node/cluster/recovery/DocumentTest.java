@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.recovery;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.internal.v1.PlannedGroup;
+import io.quorate.internal.v1.RecoveryPlan;
+import io.quorate.internal.v1.SurveyedLog;
+import io.quorate.internal.v1.SurvivorReport;
+import java.util.List;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** Every release that knows feature level 3 must write and read these lines. */
+@DisplayName("A log from set-aside/ has the bytes of level 3")
+class DocumentTest {
+    @Test
+    @DisplayName("in a report")
+    void report() {
+        String line = "quorate-report-1 QggIByADKChgAv4rw7I=";
+        SurvivorReport report = SurvivorReport.newBuilder()
+                .addLogs(SurveyedLog.newBuilder().setGroupId(7).setLastTerm(3).setLastIndex(40).setSetAsideNumber(2))
+                .build();
+
+        assertEquals(line, Document.REPORT.line(report.toByteArray()));
+        assertEquals(List.of(report), Document.REPORT.allIn(line, SurvivorReport::parseFrom).toList());
+    }
+
+    @Test
+    @DisplayName("in a plan")
+    void plan() {
+        String line = "quorate-plan-1 Kg4IBxIGb3JkZXJzOAFoArS5uyY=";
+        RecoveryPlan plan = RecoveryPlan.newBuilder()
+                .addGroups(PlannedGroup.newBuilder().setGroupId(7).setTopic("orders").setSourceNodeId(1).setSetAsideNumber(2))
+                .build();
+
+        assertEquals(line, new Plan(plan).line());
+        assertEquals(plan, Plan.parse(line).message());
+    }
+}
