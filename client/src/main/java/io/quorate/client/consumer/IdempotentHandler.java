@@ -172,7 +172,8 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
 
     /** A record from after a break may be processed, or may only have the offset of a lost one. */
     private void checkSameHistory(StoredCheckpoint stored, List<ConsumedRecord> records) {
-        List<ConsumedRecord> unsure = records.stream().filter(stored::isUnsureOf).toList();
+        List<ConsumedRecord> unsure =
+                records.stream().filter(stored::isUnsureOf).toList();
         if (unsure.isEmpty()) {
             return;
         }

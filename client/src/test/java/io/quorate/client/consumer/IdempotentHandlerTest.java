@@ -132,7 +132,8 @@ class IdempotentHandlerTest {
 
     @ParameterizedTest(name = "generation {0}")
     @ValueSource(longs = {130_002_000, 131_900_000})
-    @DisplayName("throws at new records whose generation is below that of the lost ones, and applies them after the cure")
+    @DisplayName(
+            "throws at new records whose generation is below that of the lost ones, and applies them after the cure")
     void lowerGeneration(long generation) throws Exception {
         handler.handle(records(1, 0, 4, 132_001_200, Origin.NONE));
         List<ConsumedRecord> restored = records(1, 1, 3, generation, new Origin(0, false, true));

@@ -461,8 +461,11 @@ public final class FakeNode {
                 if (refusal.isPresent()) {
                     responses.onError(refusal.get());
                 } else if (request.getOffset() < low) {
-                    responses.onError(
-                            FakeCluster.refusal(Status.Code.OUT_OF_RANGE, "TRIMMED", "starts at " + low, Map.of("low_watermark", Long.toString(low))));
+                    responses.onError(FakeCluster.refusal(
+                            Status.Code.OUT_OF_RANGE,
+                            "TRIMMED",
+                            "starts at " + low,
+                            Map.of("low_watermark", Long.toString(low))));
                 } else if (request.getOffset() > tail) {
                     responses.onError(
                             FakeCluster.refusal(Status.Code.OUT_OF_RANGE, "BEYOND_TAIL", "ends at " + tail, Map.of()));

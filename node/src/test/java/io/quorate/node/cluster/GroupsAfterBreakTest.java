@@ -202,7 +202,8 @@ class GroupsAfterBreakTest {
     }
 
     @Test
-    @DisplayName("goes back to the first record that is kept, if the break is trimmed before the coordinator hears of it")
+    @DisplayName(
+            "goes back to the first record that is kept, if the break is trimmed before the coordinator hears of it")
     void trimmedBreak() {
         VirtualGroup elsewhere = groupElsewhere();
         elsewhere.commit(orders, SEEN).value();

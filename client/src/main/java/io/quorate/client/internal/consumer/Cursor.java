@@ -207,7 +207,12 @@ final class Cursor {
         List<ConsumedRecord> records = feed.read(
                 checkpointInDoubt.isPresent() ? 1 : parts.config().maxPollRecords(),
                 (record, appendTimeMillis) -> new ConsumedRecord(
-                        claim.partition(), claim.groupId(), claim.token(), appendTimeMillis, record, originOf(record.generation())));
+                        claim.partition(),
+                        claim.groupId(),
+                        claim.token(),
+                        appendTimeMillis,
+                        record,
+                        originOf(record.generation())));
         if (checkpointInDoubt.isPresent() && !records.isEmpty()) {
             settleDoubt(feed, records.get(0), checkpointInDoubt.getAsLong());
             return;

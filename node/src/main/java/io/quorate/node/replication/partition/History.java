@@ -207,14 +207,20 @@ final class History {
                         groupId,
                         generation,
                         starts.entrySet().stream()
-                                .map(start -> place(log, start.getValue(), start.getValue() == trimmedTerm, start.getKey(), applied)
+                                .map(start -> place(
+                                                log,
+                                                start.getValue(),
+                                                start.getValue() == trimmedTerm,
+                                                start.getKey(),
+                                                applied)
                                         .orElse(new Breaks.Place(start.getValue(), end, nowMillis)))
                                 .toList()),
                 answer);
     }
 
     /** Empty if no record follows. Runs on the read thread. Only the entries of elections and trims come before one. */
-    private static Optional<Breaks.Place> place(LogStore log, long generation, boolean isTrimmed, long fromIndex, long toIndex) {
+    private static Optional<Breaks.Place> place(
+            LogStore log, long generation, boolean isTrimmed, long fromIndex, long toIndex) {
         for (long index = fromIndex; index <= toIndex; index++) {
             LogEntry entry = log.read(index, index, 0).get(0);
             if (entry.type() == EntryType.RECORDS) {

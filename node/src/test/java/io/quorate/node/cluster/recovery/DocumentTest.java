@@ -19,11 +19,17 @@ class DocumentTest {
     void report() {
         String line = "quorate-report-1 QggIByADKChgAv4rw7I=";
         SurvivorReport report = SurvivorReport.newBuilder()
-                .addLogs(SurveyedLog.newBuilder().setGroupId(7).setLastTerm(3).setLastIndex(40).setSetAsideNumber(2))
+                .addLogs(SurveyedLog.newBuilder()
+                        .setGroupId(7)
+                        .setLastTerm(3)
+                        .setLastIndex(40)
+                        .setSetAsideNumber(2))
                 .build();
 
         assertEquals(line, Document.REPORT.line(report.toByteArray()));
-        assertEquals(List.of(report), Document.REPORT.allIn(line, SurvivorReport::parseFrom).toList());
+        assertEquals(
+                List.of(report),
+                Document.REPORT.allIn(line, SurvivorReport::parseFrom).toList());
     }
 
     @Test
@@ -31,7 +37,11 @@ class DocumentTest {
     void plan() {
         String line = "quorate-plan-1 Kg4IBxIGb3JkZXJzOAFoArS5uyY=";
         RecoveryPlan plan = RecoveryPlan.newBuilder()
-                .addGroups(PlannedGroup.newBuilder().setGroupId(7).setTopic("orders").setSourceNodeId(1).setSetAsideNumber(2))
+                .addGroups(PlannedGroup.newBuilder()
+                        .setGroupId(7)
+                        .setTopic("orders")
+                        .setSourceNodeId(1)
+                        .setSetAsideNumber(2))
                 .build();
 
         assertEquals(line, new Plan(plan).line());

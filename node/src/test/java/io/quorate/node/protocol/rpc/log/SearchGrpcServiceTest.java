@@ -35,10 +35,17 @@ class SearchGrpcServiceTest {
         RecordingObserver<SearchResponse> client = new RecordingObserver<>();
 
         new SearchGrpcService(door, loop, forwarder)
-                .search(SearchRequest.newBuilder().setTopic("orders").setTimestampMs(millis).build(), client);
+                .search(
+                        SearchRequest.newBuilder()
+                                .setTopic("orders")
+                                .setTimestampMs(millis)
+                                .build(),
+                        client);
 
         Status refusal = StatusProto.fromThrowable(client.error);
-        assertEquals("FEATURE_NOT_ENABLED", refusal.getDetails(0).unpack(ErrorInfo.class).getReason());
+        assertEquals(
+                "FEATURE_NOT_ENABLED",
+                refusal.getDetails(0).unpack(ErrorInfo.class).getReason());
         assertTrue(refusal.getMessage().contains("needs feature level 3"), refusal.getMessage());
         assertEquals(List.of(), client.messages);
     }
