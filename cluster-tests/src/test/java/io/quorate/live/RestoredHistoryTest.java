@@ -196,7 +196,7 @@ class RestoredHistoryTest {
     }
 
     @Test
-    @DisplayName("a member is told at a stored checkpoint, and the next one at the commit of that place")
+    @DisplayName("a member is told at a stored checkpoint, and one without a checkpoint goes on at the break")
     void group() {
         CheckpointSource stored = new CheckpointSource() {
             @Override
@@ -213,11 +213,17 @@ class RestoredHistoryTest {
             assertToldOfChange(() -> first.poll(POLL));
             first.commit();
         }
+        ConsumerConfig withoutGenerations =
+                ConsumerConfig.DEFAULT.withCheckpoints(partition -> Optional.of(lost.checkpoint()));
+        try (GroupConsumer older = client.consumer("shop", TOPIC, withoutGenerations)) {
+            assertToldOfChange(() -> older.poll(POLL));
+        }
         try (GroupConsumer second = client.consumer("shop", TOPIC, ConsumerConfig.DEFAULT)) {
-            assertToldOfChange(() -> second.poll(POLL));
-            second.seek(ORDERS, Position.offset(2));
+            List<ConsumedRecord> records = take(4, () -> second.poll(POLL));
+            assertEquals(2, records.get(0).offset());
+            assertTrue(records.get(0).origin().afterChangedHistory());
             // The offset of the old commit again, but after another record.
-            second.commit(List.of(take(4, () -> second.poll(POLL)).get(1).checkpoint()));
+            second.commit(List.of(records.get(1).checkpoint()));
             second.seek(ORDERS, Position.offset(4));
         }
         try (GroupConsumer third = client.consumer("shop", TOPIC, ConsumerConfig.DEFAULT)) {
