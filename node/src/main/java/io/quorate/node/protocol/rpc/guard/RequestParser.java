@@ -78,7 +78,8 @@ final class RequestParser {
             // The stream refuses a message with one item too many. Parsing the rest would only hold up the loop.
             if (request.getItemsCount() > Requests.MAX_ITEMS) {
                 throw new InvalidRequestException(
-                        "items", "at most " + Requests.MAX_ITEMS + " in a message, were more; send several messages");
+                        "items",
+                        "at most " + Requests.MAX_ITEMS + " in a message, were more; send them in several requests");
             }
             byte[] item = read(stream, CodedInputStream.readRawVarint32(stream.read(), stream));
             request.addItems((AppendLaneRequest) parseArray(AppendLaneRequest.getDefaultInstance(), item));

@@ -226,9 +226,9 @@ class ForwarderTest {
     void manyRecords() {
         AppendRequest small = AppendRequest.newBuilder()
                 .setRecords(PlainRecords.newBuilder()
-                        .addAllRecords(Collections.nCopies(50_000, PlainRecord.getDefaultInstance())))
+                        .addAllRecords(Collections.nCopies(31_250, PlainRecord.getDefaultInstance())))
                 .build();
-        while (leader.appends.size() < 5) {
+        while (leader.appends.size() < 8) {
             assertFalse(appendAtLeader(small).isDone());
         }
         toLeader = Optional.empty();
