@@ -112,7 +112,8 @@ public record ClusterSnapshot(
      * @param topic             empty for the metadata group
      * @param leaderId          0 if there is no leader, or it cannot be reached
      * @param replicas          ids of the nodes with a replica; the registry's learners are left out
-     * @param live              those of them that can take part in a quorum
+     * @param wantedReplicas    the number that its topic asks for; 0 where the cluster chooses it
+     * @param live              the replicas that can take part in a quorum
      * @param voters            a replica that still joins has no vote, and one that leaves may still have it
      * @param failures          by node: why its replica has failed
      * @param quarantined       by node: the damage of its log, and the progress of the repair
@@ -127,6 +128,7 @@ public record ClusterSnapshot(
             int leaderId,
             long generation,
             List<Integer> replicas,
+            int wantedReplicas,
             List<Integer> live,
             Voters voters,
             Map<Integer, String> failures,
@@ -320,7 +322,7 @@ public record ClusterSnapshot(
             DescribeClusterResponse first = answers.get(0);
             Partition nowhere = Partition.getDefaultInstance();
             GroupView metadata =
-                    group("", nowhere, first.getMetadata().getGroupId(), registryVoters(), metadataClaim());
+                    group("", nowhere, first.getMetadata().getGroupId(), registryVoters(), 0, metadataClaim());
             List<GroupView> partitions = partitions();
             return new ClusterSnapshot(
                     first.getClusterId(),
@@ -502,9 +504,11 @@ public record ClusterSnapshot(
         /** The partitions that any node knows: a node that was down may not know the newest topic yet. */
         private List<GroupView> partitions() {
             Map<String, Map<Integer, Partition>> known = new TreeMap<>();
+            Map<String, Integer> wanted = new TreeMap<>();
             Map<Long, Claim> claims = new TreeMap<>();
             for (DescribeClusterResponse answer : newestRegistryFirst(answers)) {
                 for (Topic topic : topicsIn(answer)) {
+                    wanted.putIfAbsent(topic.getName(), topic.getName().startsWith("@") ? 0 : topic.getReplicationFactor());
                     Map<Integer, Partition> ofTopic = known.computeIfAbsent(topic.getName(), name -> new TreeMap<>());
                     for (Partition partition : topic.getPartitionsList()) {
                         ofTopic.putIfAbsent(partition.getPartition(), partition);
@@ -528,11 +532,12 @@ public record ClusterSnapshot(
                     partition,
                     partition.getGroupId(),
                     partition.getReplicasList(),
+                    wanted.getOrDefault(topic, 0),
                     claims.getOrDefault(partition.getGroupId(), NO_CLAIM)))));
             return partitions;
         }
 
-        private GroupView group(String topic, Partition partition, long groupId, List<Integer> replicas, Claim claim) {
+        private GroupView group(String topic, Partition partition, long groupId, List<Integer> replicas, int wanted, Claim claim) {
             Map<Integer, String> failures = new TreeMap<>();
             Map<Integer, String> quarantined = new TreeMap<>();
             OptionalLong leaderMark = OptionalLong.empty();
@@ -574,6 +579,7 @@ public record ClusterSnapshot(
                     heard ? claim.leaderId() : 0,
                     claim.generation(),
                     List.copyOf(replicas),
+                    wanted,
                     live,
                     Voters.of(partition, replicas, leader, takesPart),
                     failures,

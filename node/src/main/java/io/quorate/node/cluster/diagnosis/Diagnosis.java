@@ -40,12 +40,14 @@ final class Diagnosis {
 
     private final Evidence evidence;
     private final GroupView group;
+    private final Partition placement;
     private final PartitionEvidence partition;
     private final Findings findings = new Findings();
 
     private Diagnosis(Evidence evidence, Partition partition, GroupView group) {
         this.evidence = evidence;
         this.group = group;
+        this.placement = partition;
         this.partition = new PartitionEvidence(evidence, group, partition.getGroupId());
     }
 
@@ -74,6 +76,7 @@ final class Diagnosis {
             new LeaderDiagnosis(partition, findings).addLeader();
         }
         group.replicas().forEach(new ReplicaDiagnosis(partition, findings)::addReplica);
+        PendingReplicas.add(evidence.cluster(), group, placement, findings);
         addRegistry();
         addRefusals();
         String sum = findings.isWell() ? ": " + allIsWell() : "";

@@ -10,30 +10,27 @@ import java.util.Optional;
 public final class SingleCopies {
     private static final int SAFE_COPIES = 3;
     private static final int NAMES_SHOWN = 5;
-    /** Nodes with these standings can be given no replica. */
-    private static final List<String> NO_HOLDERS = List.of("added", "leaving", "removed");
 
     private SingleCopies() {}
 
     public static Optional<String> warning(ClusterSnapshot cluster) {
-        long holders = cluster.nodes().stream()
-                .filter(node -> !NO_HOLDERS.contains(node.standing()))
-                .count();
-        List<String> topics = cluster.partitions().stream()
-                .filter(partition -> partition.replicas().size() == 1)
-                .map(GroupView::topic)
+        List<GroupView> single = cluster.partitions().stream()
                 // The cluster adds the replicas of its internal topics by itself.
-                .filter(topic -> !topic.startsWith("@"))
-                .distinct()
+                .filter(partition -> partition.replicas().size() == 1 && !partition.topic().startsWith("@"))
                 .toList();
-        if (holders < SAFE_COPIES || topics.isEmpty()) {
+        if (PendingReplicas.holders(cluster).size() < SAFE_COPIES || single.isEmpty()) {
             return Optional.empty();
         }
+        List<String> topics = single.stream().map(GroupView::topic).distinct().toList();
+        GroupView first = single.get(0);
         int more = topics.size() - NAMES_SHOWN;
         String names = String.join(", ", topics.stream().limit(NAMES_SHOWN).toList())
                 + (more > 0 ? " and " + more + " more" : "");
         return Optional.of((topics.size() == 1 ? "topic " + names + " has" : "topics " + names + " have")
-                + " a single copy, so one lost disk loses records; `quorate topic alter "
-                + ShellWords.name(topics.get(0), "--replicas " + SAFE_COPIES) + "` adds copies");
+                + " a single copy, so one lost disk loses records; "
+                + PendingReplicas.describeRaise(cluster, first)
+                        .map(raise -> "in " + first.name() + ", " + raise)
+                        .orElse("`quorate topic alter " + ShellWords.name(first.topic(), "--replicas " + SAFE_COPIES)
+                                + "` adds copies"));
     }
 }

@@ -129,6 +129,14 @@ public record TopicState(
                     && MemberId.tenure(memberOn(node).orElseThrow()) >= Math.max(1, placement - 1);
         }
 
+        /** Whether a move is copying new replicas, and these nodes are the ones that it started from. */
+        boolean isMovingFrom(List<NodeId> nodes) {
+            List<NodeId> former = nodesWithLog().stream()
+                    .filter(node -> !isGettingFirstCopy(node))
+                    .toList();
+            return former.size() < nodesWithLog().size() && former.size() == nodes.size() && former.containsAll(nodes);
+        }
+
         /** Whether replicas are being dropped, and none is being added. */
         boolean isShrinking() {
             return !leaving().isEmpty() && joining().isEmpty();
