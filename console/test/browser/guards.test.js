@@ -144,7 +144,7 @@ describe('the retention of a topic', () => {
   inBrowser('is priced anew after an edit, and can be changed although the records cannot be counted', async page => {
     const name = await fixture('');
     const open = await begin(page, 'topics/% > Change > Keep records for=30d', name);
-    await seePrice(open, 'deletes 0 records');
+    await seePrice(open, 'deletes no record yet');
     await open.dialog.getByLabel(`Type ${name} to confirm`).fill(name);
     await assertAccessible(page);
     await page.route('**/offset?*', route => route.abort());

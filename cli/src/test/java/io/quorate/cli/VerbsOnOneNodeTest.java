@@ -88,6 +88,15 @@ class VerbsOnOneNodeTest {
     }
 
     @Test
+    @DisplayName("say the unit of a retention of a few bytes")
+    void retentionInBytes() {
+        cli().run("topic", "create", "tiny");
+        Ran altered = cli().run("topic", "alter", "tiny", "--retention-bytes", "100B");
+
+        assertTrue(altered.out().contains("down to 100B"), altered.out() + altered.err());
+    }
+
+    @Test
     @DisplayName("say which settings have no effect, and that a compact topic keeps every record")
     void settingsWithoutEffect() {
         cli().run("topic", "create", "kept", "--set", "cleanup.policy=compact", "--set", "segment.ms=5");

@@ -126,7 +126,7 @@ final class TopicOutput {
         }
         return "kept " + (byAge ? "for " + age(topic.retention()) : "")
                 + (byAge && bySize ? " or " : "")
-                + (bySize ? "down to " + ByteSize.format(topic.retentionBytes()) : "");
+                + (bySize ? "down to " + ByteSize.formatWithUnit(topic.retentionBytes()) : "");
     }
 
     private static String age(Duration age) {

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -120,11 +121,21 @@ final class TopicPrice {
         }
         String limits = (millis > 0 ? TimeSpan.format(Duration.ofMillis(millis)) : "")
                 + (millis > 0 && bytes > 0 ? " and " : "")
-                + (bytes > 0 ? ByteSize.format(bytes).replaceFirst("\\d$", "$0B") + " in each partition" : "");
+                + (bytes > 0 ? ByteSize.formatWithUnit(bytes) + " in each partition" : "");
         long sum = deleted.values().stream().mapToLong(Long::longValue).sum();
-        return Optional.of("a retention of " + limits + " deletes " + (bytes > 0 ? "about " : "")
-                + count(sum, "record") + " of " + topic.name() + " for good, and keeps "
-                + count(records(tails) - sum, "record") + " for now" + notCounted(deleted.keySet()));
+        String retention = "a retention of " + limits;
+        String doubt = notCounted(deleted.keySet());
+        if (sum == 0) {
+            return Optional.of(retention
+                    + (doubt.isEmpty()
+                            ? " deletes no record of " + topic.name() + " yet, and keeps "
+                                    + count(records(tails), "record") + " for now"
+                            : " deletes none of the counted records of " + topic.name() + " yet" + doubt));
+        }
+        return Optional.of(retention + " may delete up to " + (bytes > 0 ? "about " : "")
+                + String.format(Locale.ROOT, "%,d", sum) + " of the " + count(records(tails), "record") + " of "
+                + topic.name() + " now, for good"
+                + (doubt.isEmpty() ? "; only whole files of the log go, so it may be fewer, or none" : doubt));
     }
 
     /** The number of records that one limit deletes in a partition, given what was measured there. */

@@ -1,6 +1,6 @@
 // Says what a change deletes, for the preview of its dialog. A partition that does not answer never prevents a change.
 import {call} from '../core/api.js';
-import {plural} from '../core/format.js';
+import {count, plural} from '../core/format.js';
 import {now} from '../core/live.js';
 import {DURATION, SIZE, written} from '../core/units.js';
 import {notice} from '../ui/parts.js';
@@ -74,9 +74,13 @@ export async function priceOfRetention({name: topic, partitions}, {ms, bytes}) {
   const logs = await logsOf(topic);
   const counted = (await Promise.allSettled(logs.map(deletedIn))).flatMap(each => (each.status === 'fulfilled' ? [each.value] : []));
   const limits = [ms > 0n && written(DURATION, ms), bytes > 0n && `${written(SIZE, bytes)} in each partition`].filter(Boolean).join(' and ');
-  const deleted = `${bytes > 0n ? 'about ' : ''}${plural(sum(counted), 'record')}`;
-  const kept = plural(recordsOf(logs) - sum(counted), 'record');
-  return notice('warn', `A retention of ${limits} deletes ${deleted} for good, and keeps ${kept} for now.${notCounted(partitions.length - counted.length)}`);
+  const all = plural(recordsOf(logs), 'record');
+  const doubt = notCounted(partitions.length - counted.length);
+  if (sum(counted) === 0n) {
+    return notice('warn', `A retention of ${limits} deletes ${doubt ? `none of the counted records yet.${doubt}` : `no record yet, and keeps ${all} for now.`}`);
+  }
+  const most = `${bytes > 0n ? 'about ' : ''}${count(sum(counted))}`;
+  return notice('warn', `A retention of ${limits} may delete up to ${most} of the ${all} now, for good.${doubt || ' Only whole files of the log go, so it may be fewer, or none.'}`);
 }
 
 /** @param {string} group @param {string} [topic] absent: all topics */

@@ -48,4 +48,10 @@ public final class ByteSize {
         }
         return Long.toString(bytes);
     }
+
+    /** As {@link #format}, but a plain number of bytes gets its unit too. For sentences. */
+    public static String formatWithUnit(long bytes) {
+        String size = format(bytes);
+        return size.endsWith("B") ? size : size + "B";
+    }
 }
