@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -36,13 +37,23 @@ record CsvHeader(char separator, Row row, Row given, List<Row> above, boolean is
 
     /** The cure if this row may be a header or data. */
     static String headerOrNot(Row row) {
-        return "--header-line " + row.line() + " confirms it as the header, and --columns A,B names the columns of a"
-                + " file without one";
+        return "--header-line " + row.line() + " confirms it as the header, and " + columnsFor(row)
+                + " names the columns of a file without one";
     }
 
     /** The cure if this header has a wrong name. */
     static String rename(Row row) {
-        return "name all columns with --columns A,B --header-line " + row.line() + ", or another --header-line";
+        return "name all columns with " + columnsFor(row) + " --header-line " + row.line() + ", or another --header-line";
+    }
+
+    /** The option with a name for each cell of the row, so that it works as it is shown. */
+    private static String columnsFor(Row row) {
+        int width = row.cells().size();
+        return width > 'Z' - 'A' + 1
+                ? "--columns with " + width + " names"
+                : IntStream.range(0, width)
+                        .mapToObj(column -> Character.toString('A' + column))
+                        .collect(Collectors.joining(",", "--columns ", ""));
     }
 
     int width() {
@@ -91,8 +102,8 @@ record CsvHeader(char separator, Row row, Row given, List<Row> above, boolean is
         return new BadInputException(
                 row.line(),
                 "has no column " + BadInputException.quote(field.name()) + ", but " + row.shown(),
-                "name one of them; --columns A,B names the columns of a file without a header, and --separator a rare"
-                        + " separator");
+                "name one of them; " + columnsFor(row) + " names the columns of a file without a header, and"
+                        + " --separator a rare separator");
     }
 
     static List<Integer> columnsLike(String name, Row row) {

@@ -150,7 +150,7 @@ final class CsvRecords implements RecordSource {
                     row.line(),
                     "has " + cells.size() + (cells.size() == 1 ? " cell" : " cells") + ", but " + header.source()
                             + " has " + names.size(),
-                    cureOfWidth(row, isRagged));
+                    cureOfNames(row) + cureOfWidth(row, isRagged));
         }
         if (header.isRepeatedBy(row)) {
             checkRepeatedHeader(row);
@@ -164,6 +164,14 @@ final class CsvRecords implements RecordSource {
                         CsvHeader.rename(header.row()));
             }
         }
+    }
+
+    /** If even the first row does not fit the names of the user, these are the likeliest fault. */
+    private String cureOfNames(Row row) {
+        int width = row.cells().size();
+        return !header.isInFile() && row.line() == header.row().line()
+                ? "give --columns " + width + (width == 1 ? " name" : " names") + ", one for each cell; or "
+                : "";
     }
 
     private String cureOfWidth(Row row, boolean isRagged) {

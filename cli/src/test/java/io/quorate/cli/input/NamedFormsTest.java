@@ -56,6 +56,7 @@ class NamedFormsTest {
                         "{'t':'Alien'}\n{'t':'Home | Shop'}\n{'t':'Cart | Shop'}"),
                 arguments("Orders, March\n\nid,t\n1,a\n", CSV, "--header-line=3", "{'id':'1','t':'a'}"),
                 arguments("land,2019\nFiji,7\n", CSV, "--header-line=1", "{'land':'Fiji','2019':'7'}"),
+                arguments("1,x,y\n", CSV, "--columns A,B,C", "{'A':'1','B':'x','C':'y'}"),
                 arguments("1;a\n", KEY, "--columns=id,t", "{'id':'1','t':'a'}"),
                 arguments(
                         "ann,Rome\nbob,Rome\n", CSV, "--columns=n,c", "{'n':'ann','c':'Rome'}\n{'n':'bob','c':'Rome'}"),
@@ -100,6 +101,7 @@ class NamedFormsTest {
                 arguments("id,t\n", "--columns=id --header-line=1 --separator=,", "--columns has 1"),
                 arguments("#id,t\nid,a\n", "--comment=# --header-line=1", "is empty or a comment"),
                 arguments("id,t\n1,a\n", "--header-line=9", "begins no table"),
+                arguments("1,x,y\n", "--columns=id,t", "give --columns 3 names"),
                 arguments("1,a\n", "--columns=n,t", "has no column \"id\""),
                 arguments(
                         "{\"data\":[]}\n{\"error\":1}",
