@@ -43,7 +43,8 @@ record CsvHeader(char separator, Row row, Row given, List<Row> above, boolean is
 
     /** The cure if this header has a wrong name. */
     static String rename(Row row) {
-        return "name all columns with " + columnsFor(row) + " --header-line " + row.line() + ", or another --header-line";
+        return "name all columns with " + columnsFor(row) + " --header-line " + row.line()
+                + ", or another --header-line";
     }
 
     /** The option with a name for each cell of the row, so that it works as it is shown. */

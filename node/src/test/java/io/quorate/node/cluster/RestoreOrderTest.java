@@ -9,13 +9,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.EventFacts;
 import io.quorate.node.api.EventKind;
+import io.quorate.node.api.NodeEvent;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.diagnosis.EventText;
+import io.quorate.node.cluster.report.EventCodec;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.Payload;
@@ -25,6 +29,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
@@ -112,6 +117,48 @@ class RestoreOrderTest {
 
         assertFullReplica(3 + after);
         assertEquals(1, newest.disk().list(SET_ASIDE).size());
+    }
+
+    @ParameterizedTest(name = "{0} records after the restore")
+    @ValueSource(ints = {0, 30})
+    @DisplayName("says how many records it cuts, if it has no snapshot of them")
+    void cutsRecords(int after) {
+        cluster.topic("t");
+        restoreOlderFirst(() -> cluster.append(T0, VirtualCluster.plain("a", "b", "c", "d")));
+        cluster.leader(T0);
+        append("after", after);
+
+        newest.start();
+
+        assertFullReplica(3 + after);
+        List<NodeEvent> cuts = cluster.events(3, EventKind.LOG_TRUNCATED).stream()
+                .filter(event -> event.facts().count().isPresent())
+                .toList();
+        assertEquals(
+                List.of(EventFacts.NONE.at(OptionalLong.of(3)).counting(4)),
+                cuts.stream().map(NodeEvent::facts).toList());
+        String sentence = EventText.sentence(EventCodec.toProto(cuts.get(0), Optional.of(T0)));
+        assertTrue(sentence.contains("has gone on without: this copy had 4 records from offset 3 on"), sentence);
+    }
+
+    @Test
+    @DisplayName("differs from a former leader, whose uncommitted records are cut without a count")
+    void cutsWithoutBreak() {
+        cluster.topic("t");
+        VirtualNode former = cluster.leader(T0);
+        cluster.network().drop((from, message) -> from.equals(former.id()));
+        VirtualCluster.send(VirtualCluster.target(former, T0), VirtualCluster.plain("never acknowledged"));
+        cluster.run(5_000);
+        cluster.network().drop((from, message) -> false);
+        append("after", 2);
+        cluster.await("the former leader to catch up", () -> hasApplied(former, 2));
+
+        assertEquals(
+                List.of(OptionalLong.empty()),
+                cluster.events(former.id().value(), EventKind.LOG_TRUNCATED).stream()
+                        .filter(event -> event.groupId() == 1)
+                        .map(event -> event.facts().count())
+                        .toList());
     }
 
     @ParameterizedTest(name = "after {0} ms")

@@ -59,7 +59,8 @@ class WaitingReplicasTest {
         assertEquals("a/0 moves from [1] to [3]", moveTo(3));
         cluster.run(3_000);
 
-        assertEquals("the move from node 1 to node 3 waits for node 3", pending().sentence());
+        assertEquals(
+                "the move from node 1 to node 3 waits for node 3", pending().sentence());
         assertEquals(
                 "bring back node 3; or `quorate topic move a/0 --replicas 1` withdraws the move",
                 pending().next());

@@ -508,7 +508,8 @@ public record ClusterSnapshot(
             Map<Long, Claim> claims = new TreeMap<>();
             for (DescribeClusterResponse answer : newestRegistryFirst(answers)) {
                 for (Topic topic : topicsIn(answer)) {
-                    wanted.putIfAbsent(topic.getName(), topic.getName().startsWith("@") ? 0 : topic.getReplicationFactor());
+                    wanted.putIfAbsent(
+                            topic.getName(), topic.getName().startsWith("@") ? 0 : topic.getReplicationFactor());
                     Map<Integer, Partition> ofTopic = known.computeIfAbsent(topic.getName(), name -> new TreeMap<>());
                     for (Partition partition : topic.getPartitionsList()) {
                         ofTopic.putIfAbsent(partition.getPartition(), partition);
@@ -537,7 +538,8 @@ public record ClusterSnapshot(
             return partitions;
         }
 
-        private GroupView group(String topic, Partition partition, long groupId, List<Integer> replicas, int wanted, Claim claim) {
+        private GroupView group(
+                String topic, Partition partition, long groupId, List<Integer> replicas, int wanted, Claim claim) {
             Map<Integer, String> failures = new TreeMap<>();
             Map<Integer, String> quarantined = new TreeMap<>();
             OptionalLong leaderMark = OptionalLong.empty();

@@ -54,8 +54,8 @@ final class PendingReplicas {
                         List.of(),
                         "start any node that is down; the cluster then adds the replicas by itself"));
         List<Integer> awaited = placement.getJoiningList().stream()
-                .filter(node -> !group.live().contains(node)
-                        && !group.voters().all().contains(node))
+                .filter(node ->
+                        !group.live().contains(node) && !group.voters().all().contains(node))
                 .toList();
         // A readmitted node both leaves and joins, which is no move.
         List<Integer> leaving = placement.getLeavingList().stream()

@@ -16,7 +16,8 @@ public final class SingleCopies {
     public static Optional<String> warning(ClusterSnapshot cluster) {
         List<GroupView> single = cluster.partitions().stream()
                 // The cluster adds the replicas of its internal topics by itself.
-                .filter(partition -> partition.replicas().size() == 1 && !partition.topic().startsWith("@"))
+                .filter(partition ->
+                        partition.replicas().size() == 1 && !partition.topic().startsWith("@"))
                 .toList();
         if (PendingReplicas.holders(cluster).size() < SAFE_COPIES || single.isEmpty()) {
             return Optional.empty();

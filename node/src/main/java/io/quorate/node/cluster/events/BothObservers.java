@@ -6,6 +6,7 @@ import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.replication.group.BreakCut;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.raft.Membership;
 import io.quorate.raft.Persist;
@@ -106,6 +107,12 @@ public record BothObservers(ReplicaObserver first, ReplicaObserver second) imple
     public void onQuarantined(long groupId, NodeId member, Damage damage) {
         first.onQuarantined(groupId, member, damage);
         second.onQuarantined(groupId, member, damage);
+    }
+
+    @Override
+    public void onCutAtBreak(long groupId, BreakCut cut) {
+        first.onCutAtBreak(groupId, cut);
+        second.onCutAtBreak(groupId, cut);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.quorate.node.api.EventKind;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.NodeEvent;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.replication.group.BreakCut;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.Clock;
@@ -153,6 +154,13 @@ public final class EventObserver implements ReplicaObserver {
         } else {
             record(EventKind.RAFT, groupId, event, 0, event.toString());
         }
+    }
+
+    @Override
+    public void onCutAtBreak(long groupId, BreakCut cut) {
+        EventFacts facts =
+                EventFacts.NONE.at(OptionalLong.of(cut.firstOffset())).counting(cut.records());
+        record(EventKind.LOG_TRUNCATED, groupId, cut.event(), 0, cut.describe(), facts);
     }
 
     private void noteVacancy(long groupId, String cause) {

@@ -340,11 +340,13 @@ final class OperatorChanges {
             request.accept("the replicas are already on these nodes, or moving to them");
         } else {
             String name = move.topic() + "/" + move.partition();
-            List<Integer> target = partition.replicas().stream().map(NodeId::value).toList();
+            List<Integer> target =
+                    partition.replicas().stream().map(NodeId::value).toList();
             propose(
                     new Change.MovePartition(partition.groupId(), nodes, partition.placement()),
                     partition.isMovingFrom(nodes)
-                            ? "the move of " + name + " to " + target + " is withdrawn, and it stays on " + move.nodeIds()
+                            ? "the move of " + name + " to " + target + " is withdrawn, and it stays on "
+                                    + move.nodeIds()
                             : name + " moves from " + target + " to " + move.nodeIds(),
                     // The registry refuses by group id, but clients know only topics and partitions.
                     new Request(

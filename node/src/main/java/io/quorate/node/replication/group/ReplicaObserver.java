@@ -81,6 +81,11 @@ public interface ReplicaObserver {
     /** The replica's Raft core has reported an event. */
     default void onRaftEvent(long groupId, RaftEvent event) {}
 
+    /** Takes the place of {@link #onRaftEvent} if the cut has removed records that a restore or a recovery gave up. */
+    default void onCutAtBreak(long groupId, BreakCut cut) {
+        onRaftEvent(groupId, cut.event());
+    }
+
     /** The node's disk has not answered for too long, or answers again. */
     default void onDiskStalled(boolean stalled) {}
 

@@ -3,6 +3,7 @@ package io.quorate.node.replication.replica;
 
 import io.quorate.logstore.Damage;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.replication.group.BreakCut;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.Clock;
@@ -36,6 +37,10 @@ final class RaftEventLog {
 
     void superseded(String why) {
         LOG.warn("{} on {}: {}", name, self, why);
+    }
+
+    void cutAtBreak(BreakCut cut) {
+        LOG.warn("{} on {}: cut records that the cluster has gone on without: {}", name, self, cut.describe());
     }
 
     /** The leader sends entries that this release cannot read. */

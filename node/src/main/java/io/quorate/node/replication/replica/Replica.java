@@ -9,6 +9,7 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.disk.GroupCommit;
 import io.quorate.node.replication.disk.UnflushedBudget;
+import io.quorate.node.replication.group.BreakCut;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
@@ -36,6 +37,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The member of one Raft group on this node. It connects the Raft core to the log on disk, the network and the state
@@ -102,6 +104,8 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     private boolean dirty;
     /** The tail is kept for readers before this tick. */
     private long readUntilTick;
+    /** Kept until the core's event of that cut is drained. */
+    private @Nullable BreakCut untoldCut;
 
     /**
      * Starts the replica, in quarantine if its log is damaged.
@@ -362,7 +366,10 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
                 } else {
                     ticks.catchUp();
                 }
-                core.step(from, message);
+                BreakCut cut = BreakCut.step(core, from, message);
+                if (cut != null) {
+                    untoldCut = cut;
+                }
                 if (!core.hasOutputs()) {
                     unflushed.ignored();
                 }
@@ -503,6 +510,13 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     }
 
     void tell(RaftEvent event) {
+        BreakCut cut = untoldCut;
+        if (cut != null && cut.event().equals(event)) {
+            untoldCut = null;
+            log.cutAtBreak(cut);
+            context.observer().onCutAtBreak(name.groupId(), cut);
+            return;
+        }
         log.log(event, notifier.ledTerm() != 0);
         context.observer().onRaftEvent(name.groupId(), event);
         if (event instanceof RaftEvent.TransferAborted) {

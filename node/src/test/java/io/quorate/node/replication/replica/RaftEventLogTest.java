@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import io.quorate.node.replication.group.BreakCut;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.Clock;
@@ -40,7 +41,7 @@ class RaftEventLogTest {
         RaftEventLog log = new RaftEventLog(name, new NodeId(1), new RaftEventLog.Limit(STANDING));
         NodeId added = MemberId.of(new NodeId(2), 1);
 
-        List<String> lines = linesAbout(name, () -> {
+        List<String> lines = linesAbout(name, Level.INFO, () -> {
             log.log(new RaftEvent.FollowsLeader(4, added), false);
             log.log(new RaftEvent.FollowsLeader(5, new NodeId(MemberId.MAX_NODE)), false);
             log.log(new RaftEvent.TransferStarted(6, added), true);
@@ -57,13 +58,29 @@ class RaftEventLogTest {
                 lines);
     }
 
+    @Test
+    @DisplayName("warn of the records that are cut at a break")
+    void cutAtBreak() {
+        GroupName name = new GroupName(7, "restored", 0);
+        RaftEventLog log = new RaftEventLog(name, new NodeId(3), new RaftEventLog.Limit(STANDING));
+        BreakCut cut = new BreakCut(new RaftEvent.LogTruncated(2_000_000, 5), 3, 9);
+
+        assertEquals(
+                List.of(name + " on n3: cut records that the cluster has gone on without: this copy had 9 records from"
+                        + " offset 3 on, perhaps acknowledged; after a restore, keep the backup and restore it again,"
+                        + " the newest copy first"),
+                linesAbout(name, Level.WARN, () -> log.cutAtBreak(cut)));
+    }
+
     /** The nodes of other tests may write to the same logger. */
-    private static List<String> linesAbout(GroupName name, Runnable work) {
+    private static List<String> linesAbout(GroupName name, Level level, Runnable work) {
         List<String> lines = new CopyOnWriteArrayList<>();
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
-                lines.add(event.getFormattedMessage());
+                if (event.getLevel().equals(level)) {
+                    lines.add(event.getFormattedMessage());
+                }
             }
         };
         appender.start();
@@ -77,6 +94,6 @@ class RaftEventLogTest {
             logger.setLevel(before);
             logger.detachAppender(appender);
         }
-        return lines.stream().filter(line -> line.startsWith(name + ":")).toList();
+        return lines.stream().filter(line -> line.startsWith(name.toString())).toList();
     }
 }
