@@ -39,6 +39,7 @@ import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.seam.Life;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
+import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.log.NodeId;
 import java.util.Collections;
 import java.util.List;
@@ -357,7 +358,7 @@ final class StartedNode implements Transport.Receiver {
                     settings.clusterId(),
                     settings.nodeId(),
                     lives.own(),
-                    loop.clock().currentTimeMillis()));
+                    ClusterClock.alone(loop.clock()).millis()));
         }
     }
 

@@ -8,7 +8,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.partition.PartitionRefusals;
-import io.quorate.node.seam.Clock;
+import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import java.util.Map;
@@ -31,13 +31,13 @@ final class LossAcceptance {
     private final NodeId self;
     private final DamagedLog log;
     private final LossCheck check;
-    private final Clock clock;
+    private final ClusterClock time;
 
     /** The latest part that was asked for. A peer that has answered and could not help is not asked again. */
     private Optional<IntactPart> asked = Optional.empty();
 
-    LossAcceptance(NodeId self, DamagedLog log, LossCheck check, Clock clock) {
-        this.clock = clock;
+    LossAcceptance(NodeId self, DamagedLog log, LossCheck check, ClusterClock time) {
+        this.time = time;
         this.self = self;
         this.log = log;
         this.check = check;
@@ -97,7 +97,7 @@ final class LossAcceptance {
     /** The task that gives up the damaged entries, except those of which there are copies. It blocks. */
     Supplier<Result<LostRecords>> givingUp(Damage damage, Map<Long, LogEntry> copies) {
         boolean hasWholePeer = check.wholePeerMayHave(damage.firstIndex());
-        long nowMillis = clock.currentTimeMillis();
+        long nowMillis = time.millis();
         return () -> {
             try {
                 return new Result.Ok<>(log.giveUp(damage, hasWholePeer, copies, nowMillis));

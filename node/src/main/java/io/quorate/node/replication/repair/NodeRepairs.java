@@ -53,6 +53,7 @@ public final class NodeRepairs implements RepairDesk.Maker {
         return new ReplicaRepair(
                 context.self(),
                 context.loop(),
+                context.time(),
                 context.transport(),
                 context.backgroundExecutor(),
                 context.observer(),

@@ -15,6 +15,7 @@ import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
+import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
@@ -142,6 +143,7 @@ final class ReplicaRepair {
     ReplicaRepair(
             NodeId self,
             GuardedLoop loop,
+            ClusterClock time,
             Transport transport,
             Executor backgroundExecutor,
             ReplicaObserver observer,
@@ -158,7 +160,7 @@ final class ReplicaRepair {
         this.tasks = new StoreTasks(loop, backgroundExecutor);
         this.source = new DamagedSource(transport, tasks, log.store());
         this.lossCheck = new LossCheck(self);
-        this.loss = new LossAcceptance(self, log, lossCheck, loop.clock());
+        this.loss = new LossAcceptance(self, log, lossCheck, time);
         this.search = new CopySearch(loop, transport, log, lossCheck, timeout, () -> ++round);
         this.givingUp = new GivingUp(self, log, tasks, observer, loss, search);
         this.sources = sources;
