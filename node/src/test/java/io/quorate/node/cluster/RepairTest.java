@@ -613,9 +613,10 @@ class RepairTest {
         assertInstanceOf(Result.Ok.class, accepted, accepted.toString());
         assertEquals(Reason.CHANGE_REFUSED, refusedStill.reason());
         cluster.await("all replicas have all records", () -> nodes.stream()
-                .allMatch(node -> VirtualCluster.localTail(node, orders) instanceof Result.Ok
-                        && marks(node, orders).highWatermark() == BATCHES));
+                .allMatch(node -> view(node, 1).highWatermark() == BATCHES));
         assertEquals(BATCHES, cluster.append(orders, plain("more")).baseOffset);
+        cluster.run(1_000);
+        nodes.forEach(node -> assertEquals(BATCHES + 1, marks(node, orders).highWatermark()));
     }
 
     private String whyQuarantined(VirtualNode node) {

@@ -407,13 +407,11 @@ final class VirtualCluster {
         return valueOf(localTail(node, partition));
     }
 
-    /** Asks for the marks of the node's own replica, which answers at once unless it must compare its log after a break. */
+    /** Asks for the marks of the node's own replica, which answers at once. */
     static Result<Marks> localTail(VirtualNode node, TopicPartition partition) {
         List<Result<Marks>> answers = new ArrayList<>();
         node.api().tail(partition, ReadConsistency.LOCAL, answers::add);
-        return answers.isEmpty()
-                ? new Result.Refused<>(Refusal.of(Refusal.Reason.NO_LEADER, "the replica waits for its leader"))
-                : answers.get(0);
+        return answers.get(0);
     }
 
     /** Asks the node, as the partition's leader, for its marks and waits for the answer. */
