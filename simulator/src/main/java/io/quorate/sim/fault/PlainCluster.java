@@ -6,6 +6,7 @@ import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.Prng;
@@ -123,7 +124,7 @@ public final class PlainCluster {
             stepUntil(limit);
         }
         // The registry has one voter less while the node is its learner, and could not spare another disk.
-        while (checker.replicas(0).size() < nodes.size()
+        while (checker.replicas(0).size() < Math.min(MetadataLimits.VOTERS, nodes.size())
                 || !nodes.stream().allMatch(other -> checker.isWholeWithout(other.id()))) {
             stepUntil(limit);
         }
