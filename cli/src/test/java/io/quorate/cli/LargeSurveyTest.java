@@ -59,9 +59,11 @@ class LargeSurveyTest {
     void removedNode() throws IOException {
         try (DescribingNodes nodes = new DescribingNodes(4, 0)) {
             List.of(2, 3, 4)
-                    .forEach(node -> nodes.change(
-                            node,
-                            view -> view.removeNodes(0).getMetadataBuilder().setLeaderId(2)));
+                    .forEach(node -> nodes.change(node, view -> view.removeNodes(0)
+                            .getMetadataBuilder()
+                            .setLeaderId(2)
+                            .clearVoters()
+                            .addAllVoters(List.of(2, 3, 4))));
             nodes.change(1, view -> {
                 view.clearMetadata().getMetadataBuilder().setRole(ReplicaRole.REPLICA_ROLE_FAILED);
                 view.getNodesBuilderList().stream().skip(1).forEach(node -> node.clearClientAddress());
@@ -161,8 +163,11 @@ class LargeSurveyTest {
             nodes.change(1, view -> view.getNodesBuilder(5).setState(NodeState.NODE_STATE_DOWN));
             nodes.failing.add(2);
 
-            assertEquals(0, run(nodes.address(1), "cluster status").exitCode());
+            Ran ran = run(nodes.address(1), "cluster status");
+
             assertEquals(List.of(3), nodes.sentTopics);
+            assertTrue(ran.out().contains("orders-7/999"), ran::err);
+            assertTrue(ran.out().contains("node 1 does not hear node 6"), ran::err);
         }
     }
 
