@@ -66,6 +66,18 @@ class WholeTopicTest {
         try (QuorateClient client = onlyAtCutOffNode(Duration.ofMinutes(1))) {
             assertEquals(1, count(client, ReaderConfig.fromStart().withMaxStaleness(Duration.ofHours(1))));
         }
+        // A client asks the metadata leader for descriptions. This node must have proved its own list too.
+        HttpRequest fresh = HttpRequest.newBuilder(
+                        cutOff.httpUri().resolve("/v1/topics/" + TOPIC + "?maxStalenessMs=0"))
+                .build();
+        HttpClient http = HttpClient.newHttpClient();
+        Await.until(
+                "the node has a current list",
+                Duration.ofMinutes(1),
+                () -> http.sendAsync(fresh, HttpResponse.BodyHandlers.discarding())
+                                .join()
+                                .statusCode()
+                        == 200);
         cutOff.isolate();
         try (QuorateClient writer =
                 QuorateClient.connect(cluster.registryLeader().address())) {
