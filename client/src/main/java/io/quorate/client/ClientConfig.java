@@ -170,6 +170,11 @@ public record ClientConfig(
         return withBackoff(initialBackoff, pause);
     }
 
+    /**
+     * The memory for fetched batches and their decompressed content, for all readers and consumers together. Each of
+     * them may exceed it by one decompressed batch, and by about one response from each node. So a reader that has used
+     * it up does not stop the others.
+     */
     public ClientConfig withReadBufferBytes(long bytes) {
         return new ClientConfig(
                 bootstrap,
@@ -230,6 +235,8 @@ public record ClientConfig(
     /**
      * Prefers the replicas on nodes with this {@code node.zone}, for all reads but those of {@link ReadConsistency#LEADER}.
      * Other replicas serve a read if there is none in the zone, or it fails.
+     *
+     * <p>A preferred node comes before the zone. A read that had to move to another zone stays there.
      */
     public ClientConfig withZone(String name) {
         return new ClientConfig(
@@ -249,6 +256,14 @@ public record ClientConfig(
      * With true, the client connects only to the bootstrap addresses, such as a load balancer or a port-forward. The
      * node that answers there passes each call on to the right node. All guarantees stay the same; a call may take one
      * hop more.
+     *
+     * <p>The balancer must pass TCP through, and needs no sticky sessions. With TLS, the certificate of every node
+     * needs the balancer's name; for a port-forward, use {@link Tls#withServerName}. The cluster needs feature level 2.
+     *
+     * <p>The node that serves a forwarded call sends at most 128 KiB of a stream per round trip. A node forwards at
+     * most 512 streams of reads, 1,536 other streams, 1,024 requests and 32 MiB of requests at a time, for all users
+     * together. A user's quotas of connections and requests count at the forwarding node, where all connections of the
+     * client may end. Messages and metrics call a node {@code node 3}, in place of its address.
      */
     public ClientConfig withForwarding(boolean on) {
         return new ClientConfig(

@@ -17,6 +17,16 @@ import java.util.regex.Pattern;
  *
  * <p>A file holds the secret alone, on one line. The client looks at it every second, so the secret can be replaced
  * while the application runs. A pipe is read only once.
+ *
+ * <p>An open stream keeps its login until that expires. The node then ends the stream, and the client opens it again
+ * with the current secret. If a file becomes unusable, the client logs that and keeps the last good content.
+ *
+ * <p>UNAUTHENTICATED and PERMISSION_DENIED fail a call at once. Once a missing right is granted, a producer works again
+ * by itself, but a reader or consumer must be opened anew. After QUOTA_EXCEEDED the client waits as long as the node
+ * says, and retries within its timeout.
+ *
+ * <p>Keep the logger {@code io.grpc} at INFO or above. At DEBUG, gRPC logs the headers of each call, which contain the
+ * secret.
  */
 public final class Credentials {
     /** RFC 6750, section 2.1. */

@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
 public interface Producer extends AutoCloseable {
     /**
      * Receives the result of one record. Runs on the client's own thread, in order per partition, and must not block.
+     *
+     * <p>A blocking call of the client from here, or a wait for one of its unfinished futures, throws
+     * {@link IllegalStateException}. If a callback blocks on anything else, the client's calls hang in other threads
+     * too. After 10 s such a call logs where the callback is stuck.
      */
     interface Callback {
         /**

@@ -163,6 +163,13 @@ public record ProducerConfig(
                 stopAtFailure);
     }
 
+    /**
+     * The memory for records that are not yet acknowledged. Its last quarter is kept for partitions that are not slow,
+     * so a slow partition blocks {@code send} only for its own records.
+     *
+     * <p>Under a quota, keep it below the quota's bytes per second times the delivery timeout. The defaults suit quotas
+     * above 1.1 MiB/s.
+     */
     public ProducerConfig withMaxBufferedBytes(long bytes) {
         return new ProducerConfig(
                 partition,
@@ -176,6 +183,10 @@ public record ProducerConfig(
                 stopAtFailure);
     }
 
+    /**
+     * The number of unacknowledged batches for each partition, which may also hold at most 8 MiB. The limit applies to
+     * each partition by itself, so a slow one delays no other.
+     */
     public ProducerConfig withMaxInflightBatches(int batches) {
         return new ProducerConfig(
                 partition,
@@ -220,6 +231,10 @@ public record ProducerConfig(
      * a lower epoch there: their later records fail with PRODUCER_FENCED.
      *
      * <p>Every producer that is opened needs a new epoch. A producer that finds its epoch in use fails in the same way.
+     *
+     * <p>Two producers that start together under one epoch may go unnoticed, so never give an epoch out twice. After
+     * UNKNOWN_PRODUCER, open a new producer with a higher epoch. A record that has timed out with an unknown outcome is
+     * sent again until the producer is closed, because later records must not overtake it.
      */
     public ProducerConfig withIdentity(long producerId, int epoch) {
         return new ProducerConfig(

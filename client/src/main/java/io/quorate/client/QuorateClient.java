@@ -52,6 +52,11 @@ import java.util.function.Supplier;
  * <p>A client has one daemon thread of its own, which also runs the callbacks of producers. Up to four more compress
  * batches while there are any, and with TLS one watches the files. {@code connect} cannot fail because of the network:
  * connections are opened when they are needed.
+ *
+ * <p>All producers share one stream to each node, and so do all readers and consumers. Each partition has its own flow
+ * control there. A firewall may drop a connection without telling either side. So if a request times out on a
+ * connection on which nothing arrives, the client opens a new one. Other requests on the old one run until their own
+ * timeouts, since the node may only be slow.
  */
 public final class QuorateClient implements AutoCloseable {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);

@@ -25,6 +25,10 @@ public enum ReadConsistency {
      * As {@link #SESSION}, and the answer also covers all records that were acknowledged more than
      * {@link ReaderConfig#maxStaleness()} before the request. A read that follows leaves a replica that falls further
      * behind, and fails if no replica can prove the bound within the request timeout.
+     *
+     * <p>The replica measures the bound with its monotonic clock, so wrong wall clocks do not matter, but a suspended
+     * machine can break it. A replica learns how fresh it is only when a read makes it ask the other nodes. So one that
+     * is cut off may refuse even a wide bound.
      */
     BOUNDED
 }

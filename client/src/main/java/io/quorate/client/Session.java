@@ -7,6 +7,10 @@ package io.quorate.client;
  *
  * <p>To carry the guarantee to another process, send the {@link #token()} along with your message, and
  * {@link #merge} it there.
+ *
+ * <p>A token has room for 100 to 200 partitions, and keeps those that were created last. Reads of the others are
+ * linearizable, which is safe but slower. A session covers records and their partitions, not the settings of topics or
+ * the offsets of consumer groups.
  */
 public interface Session {
     /**

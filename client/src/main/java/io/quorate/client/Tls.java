@@ -13,6 +13,9 @@ import java.util.Optional;
  *
  * <p>The files are PEM or PKCS#12. The client looks at them every second, and uses changed ones for its next calls.
  *
+ * <p>A call fails as TLS_FAILED once the handshake has failed at all addresses. If a node has answered this client
+ * before, the client retries as for a node that is down.
+ *
  * @param caFile     the authorities that sign the certificates of the nodes; empty: those that the JVM trusts
  * @param identity   the certificate with which the client logs in, if any
  * @param serverName the name that the certificates of all nodes must have; empty: the host of each node's address

@@ -49,6 +49,14 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>A method that waits throws {@link IllegalStateException} after a minute.
+ *
+ * <p>The kit picks free ports, so clusters can run side by side. It keeps listening on the ports of a node that is
+ * down, so that no other program takes them. A new connection to such a node is therefore reset instead of refused. All
+ * traffic passes a proxy with two threads for each connection, so do not measure speed here.
+ *
+ * <p>The nodes share the JVM with the test. They log through SLF4J under {@code io.quorate}, and shorten the JVM's
+ * cache of host names to 5 s. Each takes at least 16 MiB outside the heap, which only a garbage collection frees. The
+ * kit asks for one whenever four nodes have ended, so do not use {@code -XX:+DisableExplicitGC}.
  */
 public final class TestCluster implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TestCluster.class);
@@ -144,7 +152,11 @@ public final class TestCluster implements AutoCloseable {
         return nodes.get(id - 1);
     }
 
-    /** The temporary directory. Node 1 has its data in {@code node-1}, and so on. */
+    /**
+     * The temporary directory. Node 1 has its data in {@code node-1}, and so on.
+     *
+     * <p>In a secured cluster it also has {@code ca.crt}, which clients in other languages must trust.
+     */
     public Path directory() {
         return directory;
     }
@@ -209,6 +221,9 @@ public final class TestCluster implements AutoCloseable {
     /**
      * Waits for the leader of a partition. A node that is down, paused or isolated does not count. So after a fault
      * this returns the successor.
+     *
+     * <p>Some seconds after a fault has ended, the leadership moves back to the partition's preferred node. So ask for
+     * the leader right before you need it.
      */
     public TestNode leader(String topic, int partition) {
         checkMajority();

@@ -75,7 +75,13 @@ public final class TestClusterConfig {
         return new TestClusterConfig(nodes, http, secure, settings, List.of(names));
     }
 
-    /** Sets a key of the server's configuration on all nodes. The start of the cluster checks key and value. */
+    /**
+     * Sets a key of the server's configuration on all nodes. The start of the cluster checks key and value.
+     *
+     * <p>Environment variables have no effect on the nodes. These defaults differ from a server's:
+     * {@code log.zero_ahead_bytes}, {@code disk.low_free_bytes} and {@code disk.critical_free_bytes} are 0,
+     * {@code limits.max_tail_bytes} is 16MiB, and {@code disk.stall_timeout_ms} is 10s.
+     */
     public TestClusterConfig withSetting(String key, String value) {
         if (SET_BY_THE_KIT.contains(key.strip())) {
             throw new IllegalArgumentException(key

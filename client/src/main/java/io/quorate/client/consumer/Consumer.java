@@ -35,6 +35,9 @@ public interface Consumer extends AutoCloseable {
      * Returns the next records of one partition; the partitions take turns. Returns none if {@code timeout} has passed
      * or the consumer was stopped. The records of the previous call count as processed from now on.
      *
+     * <p>A partition's turn ends with its current batch, or at the first poll after 250 ms. A partition that cannot be
+     * read for the client's request timeout causes a warning in the log.
+     *
      * @throws GapException at a gap, unless a {@link Gap.Handler} is set
      * @throws QuorateException if a partition or the membership cannot go on without help. After HISTORY_CHANGED the
      *         partition, which the metadata names, waits for a {@link #seek} to {@link QuorateException#nextOffset}
@@ -57,6 +60,10 @@ public interface Consumer extends AutoCloseable {
      * <p>If the future fails, so does this method, and the record comes again. Only if a produced record is refused for
      * its own content (RECORD_TOO_LARGE, INVALID_ARGUMENT) does a {@link FailurePolicy} give the record up, without a
      * retry.
+     *
+     * <p>After a crash some outputs may be sent twice. If the producer
+     * {@linkplain io.quorate.client.ProducerConfig#withStopAtFailure stops at a failure}, the output after a refused
+     * one ends the run. Close the consumer before the producer, whose {@code send} throws once it is closed.
      */
     default <E extends Exception> void runProducing(ProducingHandler<E> handler) throws E {
         this.<E>run(record -> handler.handle(record).toCompletableFuture().join());
@@ -85,6 +92,8 @@ public interface Consumer extends AutoCloseable {
      * Goes on at another position. The offset of earliest, latest or a time is looked up after this method returns.
      * While a run has unfinished records in the partition, the seek waits for all up to the last one that was started.
      *
+     * <p>A handler may seek. If the run ends while the seek waits, the seek has no effect.
+     *
      * @throws IllegalArgumentException if the partition is not assigned
      */
     void seek(TopicPartition partition, Position position);
@@ -92,6 +101,9 @@ public interface Consumer extends AutoCloseable {
     /**
      * Delivers no records of these partitions until they are resumed, even if they are assigned later or again. A member
      * of a group keeps them as long as it polls.
+     *
+     * <p>Pausing frees the memory of the fetched records. Running handlers finish, but no further record or retry
+     * starts.
      */
     void pause(Collection<TopicPartition> partitions);
 
@@ -105,6 +117,11 @@ public interface Consumer extends AutoCloseable {
      * processed, since an exception may have led here: call {@link GroupConsumer#commit()} first if they are.
      * A commit in {@link PartitionListener#onRevoked} does not cover them either.
      * Another thread must not close while they are being processed, since their partition is handed over at once.
+     *
+     * <p>The member keeps its partitions while it waits for a handler. If the handler outlasts the wait, its records
+     * are not committed, and the partitions move after the session timeout although it still runs. The wait also ends
+     * when the handler calls {@code System.exit}. A handler may call {@link #stop} or this method; if it closes the
+     * whole client instead, its own records are not committed.
      *
      * @throws QuorateException if the last commit failed, or a handler has been running for longer than
      *         {@link ConsumerConfig#processingTimeout}; the consumer is closed nevertheless

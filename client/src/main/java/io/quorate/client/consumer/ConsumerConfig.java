@@ -159,6 +159,10 @@ public final class ConsumerConfig {
     /**
      * In a group: makes the member static. Its partitions wait for a process with the same id until the session ends,
      * also after {@code close}, so a restart moves nothing.
+     *
+     * <p>If two processes run with one id, the older one finishes its records and hands its partitions over. Its poll
+     * then throws MEMBER_FENCED. So does that of a process that wakes up from a hang after another has taken over its
+     * id.
      */
     public ConsumerConfig withInstanceId(String instanceId) {
         if (instanceId.isBlank()) {
@@ -179,6 +183,21 @@ public final class ConsumerConfig {
      * How many threads call the handler of {@link Consumer#run} or {@link Consumer#runProducing}. The records of one key
      * in one partition are handled one after the other, in order; records without a key in any order. Default: 1, which
      * handles each partition in order on the calling thread.
+     *
+     * <p>At most 4,096. When a topic gets more partitions, the old and new records of a key that has moved may be
+     * handled at the same time. The partition listener is called while no handler runs, and the gap handler when the
+     * earlier records of its partition are finished.
+     *
+     * <p>A handover waits for the running handlers of its partitions; {@code stop} and {@code close} wait for all. For
+     * half a second the member still starts waiting records that lie before finished ones, so that it can commit more.
+     * The next owner repeats the finished records that could not be committed.
+     *
+     * <p>A partition is read up to 10,000 records beyond its first unfinished one, and all unfinished records together
+     * take up to 32 MiB. One poll may exceed each limit. These rules also hold for a single handler with a failure
+     * policy, and for {@code runProducing}.
+     *
+     * <p>A checkpoint covers all earlier records of its partition. So parallel handlers may store checkpoints only with
+     * a {@link CheckpointStore} in {@link #withCheckpoints}.
      */
     public ConsumerConfig withParallelism(int parallelism) {
         if (parallelism > MAX_PARALLELISM) {

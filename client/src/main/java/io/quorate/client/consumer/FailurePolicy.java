@@ -20,6 +20,10 @@ import java.util.function.Predicate;
  * interrupt, a refusal of {@link IdempotentHandler}, and a producer that has stopped at another record. The last three
  * also count as the cause of another exception. Nor is a record given up for an exception that its handler throws while
  * the client closes.
+ *
+ * <p>A failing record holds up the later records of its partition, or with parallel handlers those of its key. A
+ * handover does not wait for a backoff. Close the consumer before the resources that its handler uses, or the policy
+ * gives up the records that fail meanwhile. {@link Consumer#poll} ignores the policy.
  */
 public final class FailurePolicy {
     /** The fate of a record that is given up. */
@@ -85,6 +89,11 @@ public final class FailurePolicy {
     /**
      * After the last attempt, the consumer appends the record to this topic as a {@link DeadLetter}. The record counts
      * as processed when that is acknowledged. If the append fails, {@code run} throws, and the record comes again.
+     *
+     * <p>The consumer needs the right to write to the topic. The added headers take up to 4 KiB, so give that topic a
+     * higher limit for batches than the consumed one. A record with nearly 1,000 headers cannot become a dead letter:
+     * reset the group past it. After a crash a record may have two dead letters, or have one although a later attempt
+     * has succeeded.
      *
      * @param topic must exist when {@code run} is called
      */

@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.consumer;
 
-/** Records that a consumer cannot deliver. It goes on after them only if its {@link Handler} agrees. */
+/**
+ * Records that a consumer cannot deliver. It goes on after them only if its {@link Handler} agrees.
+ *
+ * <p>A wrong checksum, or a missing library for a batch's compression, is an error and no gap, because the records
+ * still exist.
+ */
 public sealed interface Gap {
     /** Decides about gaps, on the polling thread, after the records before the gap were delivered. */
     @FunctionalInterface

@@ -16,6 +16,14 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>During {@link #runProducing}, and a run with a failure policy or parallelism, every commit ends before the first
  * unfinished record of its partition. So a commit within such a handler does not cover the handler's own record.
+ *
+ * <p>When a member joins or closes, only the partitions that move pause, and no record is processed twice. When the
+ * coordinator changes, members read on, and commits wait. A member that was frozen or cut off goes on if its session
+ * turns out to be valid. Otherwise it joins again, and the records since its last commit come again.
+ *
+ * <p>An application that passes the records of a poll to threads of its own needs
+ * {@link ConsumerConfig.CommitMode#MANUAL}. It must commit a record only when all earlier ones of its partition are
+ * finished.
  */
 public interface GroupConsumer extends Consumer {
     /**

@@ -24,6 +24,10 @@ import java.util.function.Function;
  * <p>A partition is handed over when its emitted records are acknowledged, or after the session timeout, or after half
  * of the processing timeout if that is shorter. Its next owner gets the records from the first unacknowledged one on.
  * Cancelling and an error commit the acknowledged records, and wait for no others.
+ *
+ * <p>Acknowledge the records that you filter out too. A failure policy and parallelism are refused, because they apply
+ * only to handlers. To give a record up, send its {@link io.quorate.client.consumer.DeadLetter} yourself, and
+ * acknowledge the record when that has succeeded. A partition listener gets a consumer that cannot commit.
  */
 public final class RecordPublisher implements Flow.Publisher<Delivery>, AutoCloseable {
     /**

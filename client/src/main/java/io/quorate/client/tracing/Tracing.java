@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A record whose span is sampled gets the header {@code traceparent}. A node with {@code traces.endpoint} puts the
  * spans of the append under that span, and the span of a handler links to it. Spans contain no keys, values, headers or
  * messages of exceptions.
+ *
+ * <p>Each sampled record gets a header {@code traceparent} of about 70 bytes. The span {@code append} of a batch is in
+ * the trace of its first sampled record.
  */
 public final class Tracing {
     private static final TextMapGetter<ReceivedRecord> HEADERS = new TextMapGetter<>() {
