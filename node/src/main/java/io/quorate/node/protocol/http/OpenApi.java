@@ -26,7 +26,22 @@ final class OpenApi {
             "Any node takes any request. Numbers of 64 bits are strings; requests may also give them as numbers."
                     + " Bytes are text in `key` and `value`, or base64 in `keyBase64` and `valueBase64`."
                     + " In an append, `key` and `value` may be any JSON, which is stored as it is written; a string is stored without its quotes."
+                    + " An append ignores the fields that only reads have, so you can post what you have read."
+                    + " Its body may be in gzip. If it has one record per line, the other fields go into the query."
                     + " The descriptions come from the .proto files, which write names in snake_case.";
+    private static final String IDEMPOTENCY_KEY =
+            "A retry with the same key stores no record twice. It has 1 to 255 ASCII characters, and may also be sent as"
+                    + " X-Idempotency-Key. Other records under the same key get status 422. That comparison ignores"
+                    + " timestamps, trimmed records and those that you may not read, and accepts the beginning of the first request.";
+    private static final String LINES =
+            "One record per line, as many as the header Quorate-Record-Count says. Quorate-Low-Watermark,"
+                    + " Quorate-High-Watermark and Quorate-Group-Id describe the partition. After a failure the last line is"
+                    + " a Refusal, and the connection is cut. Go on with `groupId`, and the `offset` after the last whole record.";
+    private static final String EVENTS =
+            "Each event without a name has a ReadRecord. `watermarks` comes first, and every two seconds without records:"
+                    + " after 15 s of silence, try another node. `refusal` ends the stream; a retryable one comes with"
+                    + " status 200, so that a browser reconnects. `end` follows `untilOffset` or `maxRecords`: close an"
+                    + " EventSource then. `maxRecords` counts anew with each request.";
 
     private final Schemas schemas = new Schemas();
     private final Map<String, Map<String, Object>> paths = new LinkedHashMap<>();
@@ -104,16 +119,8 @@ final class OpenApi {
         Object output = schemas.ofResponse(route.output());
         return switch (route.kind()) {
             case UNARY, APPEND, TOPIC_APPEND -> content("Success.", Exchange.JSON, output);
-            case LINES ->
-                content(
-                        "One record per line. After a failure the last line is a Refusal, and the connection is cut.",
-                        StreamedResponse.LINES,
-                        output);
-            case EVENTS ->
-                content(
-                        "Each event without a name has a ReadRecord. The others are `watermarks`, `refusal` and `end`.",
-                        StreamedResponse.EVENTS,
-                        STRING);
+            case LINES -> content(LINES, StreamedResponse.LINES, output);
+            case EVENTS -> content(EVENTS, StreamedResponse.EVENTS, STRING);
             case WATCH ->
                 content(
                         "Each event without a name has this object. An event `refusal` ends the stream.",
@@ -163,7 +170,7 @@ final class OpenApi {
             route.input().fields().forEach(field -> parameters.add(schemas.parameter(field, false)));
         }
         if (route.appends()) {
-            parameters.add(header(KeyedAppend.HEADER, "A retry with the same key stores no record twice."));
+            parameters.add(header(KeyedAppend.HEADER, IDEMPOTENCY_KEY));
         } else if (route.kind() == Route.Kind.EVENTS || route.kind() == Route.Kind.TOPIC_READ) {
             parameters.add(header(StreamedResponse.LAST_EVENT_ID, "Continues after the event with this id."));
         }
