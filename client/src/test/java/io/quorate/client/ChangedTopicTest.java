@@ -142,4 +142,21 @@ class ChangedTopicTest extends ProducerFixture {
         cluster.node(1).release();
         assertEquals(0, get(first).offset());
     }
+
+    @Test
+    @DisplayName("finds the new leader after a restore that has given the partition a lower generation")
+    void lowerGeneration() throws Exception {
+        start(3, 1);
+        cluster.partitions.get(0).generation = 132_001_200;
+        Producer producer = client.producer(FakeCluster.TOPIC, ProducerConfig.DEFAULT);
+        get(producer.send(record("before")));
+
+        synchronized (cluster) {
+            cluster.partitions.get(0).generation = 130_002_000;
+            cluster.elect(0, 2);
+        }
+        cluster.node(1).kill();
+
+        assertEquals(1, get(producer.send(record("after"))).offset());
+    }
 }

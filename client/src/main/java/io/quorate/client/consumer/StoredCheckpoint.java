@@ -44,8 +44,12 @@ public record StoredCheckpoint(Checkpoint checkpoint, long lastGeneration) {
         return record.offset() == checkpoint.nextOffset() - 1;
     }
 
+    /** No election explains a difference at the very record that {@link #lastGeneration} is about. */
     private boolean isFarAbove(ConsumedRecord record) {
-        return Generations.mayBeOfOtherHistories(record.received().generation(), lastGeneration);
+        long generation = record.received().generation();
+        return endsWith(record)
+                ? Generations.haveBreakBetween(0, generation) && generation < lastGeneration
+                : Generations.mayBeOfOtherHistories(generation, lastGeneration);
     }
 
     private boolean isSameTopic(ConsumedRecord record) {

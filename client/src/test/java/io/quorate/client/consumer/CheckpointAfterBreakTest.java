@@ -111,6 +111,32 @@ class CheckpointAfterBreakTest extends ConsumerFixture {
         assertEquals("0@2 0@3 0@4 0@5", read(member, 4));
     }
 
+    @ParameterizedTest(name = "at offset {0} with generation {1}")
+    @CsvSource({"0, 0, 1", "1, 0, 2", "1, 1, 2", "2, 1, 2"})
+    @DisplayName("does not start at its checkpoint if a break lies between the commit and the checkpoint")
+    void toldOfLaterBreak(long commit, long generation, long firstInDoubt) {
+        fill();
+
+        Consumer member = memberAt(commit, generation, config.withCheckpoints(store));
+
+        assertTold(member, firstInDoubt);
+
+        member.close();
+        assertEquals(
+                List.of(),
+                coordinator.events.stream()
+                        .filter(event -> event.startsWith("commit") && !event.equals("commit 0@" + commit))
+                        .toList());
+    }
+
+    @Test
+    @DisplayName("starts at its checkpoint if its commit is from after the break")
+    void commitAfterBreak() {
+        fill();
+
+        assertEquals("0@5", read(memberAt(3, AFTER_BREAK, config.withCheckpoints(store)), 1));
+    }
+
     @Test
     @DisplayName("is told too if a gap follows the break")
     void toldBehindGap() {

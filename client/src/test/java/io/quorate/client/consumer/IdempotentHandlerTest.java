@@ -148,13 +148,14 @@ class IdempotentHandlerTest {
         assertEquals(List.of(0L, 1L, 1L, 2L, 2L, 3L), booked());
     }
 
-    @Test
+    @ParameterizedTest(name = "generation {0}")
+    @ValueSource(longs = {130_002_000, 132_001_199})
     @DisplayName("does not pass a checkpoint whose last record has become one of a lower generation")
-    void lowerGenerationUntold() throws Exception {
+    void lowerGenerationUntold(long generation) throws Exception {
         handler.handle(records(1, 0, 4, 132_001_200, Origin.NONE));
 
         String told = assertThrows(
-                        IllegalStateException.class, () -> handler.handle(records(1, 3, 6, 130_002_000, Origin.NONE)))
+                        IllegalStateException.class, () -> handler.handle(records(1, 3, 6, generation, Origin.NONE)))
                 .getMessage();
 
         assertTrue(told.contains("ConsumerConfig.withCheckpoints"), told);

@@ -23,6 +23,14 @@ import java.util.concurrent.TimeUnit;
 
 /** Takes the records of one claimed partition in order, and stops at its gaps. Polling thread only. */
 final class Cursor {
+    /**
+     * A checkpoint to go on from, once the records have shown that no break lies between the commit and it.
+     *
+     * @param generation of the commit; 0 if it has none
+     * @param firstOffset the lowest offset that may lie after a break; empty until a record has been read
+     */
+    private record Doubt(long checkpoint, long generation, OptionalLong firstOffset) {}
+
     /** A partition keeps its turn within a batch for this long. Giving it up means unpacking the batch again. */
     private static final long LONGEST_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -39,8 +47,8 @@ final class Cursor {
     private Origin origin = Origin.NONE;
     /** The generation of the group's commit, if that is the origin; 0 if it has none. */
     private OptionalLong commitGeneration = OptionalLong.empty();
-    /** The offset to go on from, once the next record has shown that no break lies before it. */
-    private OptionalLong checkpointInDoubt = OptionalLong.empty();
+
+    private Optional<Doubt> doubt = Optional.empty();
     /** Whether the application was told that the partition's history has changed. */
     private boolean historyChanged;
 
@@ -83,12 +91,12 @@ final class Cursor {
     }
 
     /**
-     * Begins at a checkpoint beyond the group's commit, if neither has a generation. The coordinator may have moved the
-     * commit back to a break, and the checkpoint would then skip new records. The record at the commit tells.
+     * Begins at a checkpoint that has no generation and lies beyond the group's commit. After a break between the two,
+     * the checkpoint would skip new records. The first and the last record between them tell.
      */
-    void beginAtCheckpointUnlessLost(long offset, long commit) {
+    void beginAtCheckpointUnlessLost(long offset, long commit, long generation) {
         moveTo(Position.offset(commit));
-        checkpointInDoubt = OptionalLong.of(offset);
+        doubt = Optional.of(new Doubt(offset, generation, OptionalLong.empty()));
     }
 
     /** Begins before a gap. */
@@ -116,7 +124,7 @@ final class Cursor {
         start = position;
         origin = Origin.NONE;
         commitGeneration = OptionalLong.empty();
-        checkpointInDoubt = OptionalLong.empty();
+        doubt = Optional.empty();
         long offset = position instanceof Position.Offset named ? named.offset() : Claim.NONE;
         claim.generations().restart(offset, lastGeneration);
         claim.moveTo(offset);
@@ -129,10 +137,19 @@ final class Cursor {
         long offset = claim.processedOffset();
         claim.moveTo(offset);
         if (gap.isEmpty() && !closed) {
-            Position from = offset == Claim.NONE ? start : Position.offset(offset);
-            fetch = Optional.of(new Fetch(parts, claim, from, paused, this::onFound, this::askForTurn));
+            fetch = Optional.of(fetchFrom(offset));
             fetch.get().startIn(delayNanos);
         }
+    }
+
+    private Fetch fetchFrom(long offset) {
+        if (doubt.isPresent() && doubt.get().firstOffset().isPresent()) {
+            // The claim stays behind, or the group would commit the records that are in doubt.
+            Position last = Position.offset(doubt.get().checkpoint() - 1);
+            return new Fetch(parts, claim, last, paused, found -> {}, this::askForTurn);
+        }
+        Position from = offset == Claim.NONE ? start : Position.offset(offset);
+        return new Fetch(parts, claim, from, paused, this::onFound, this::askForTurn);
     }
 
     /** Called on the loop. */
@@ -205,7 +222,7 @@ final class Cursor {
 
     private void decode(PartitionFeed feed, boolean idle) {
         List<ConsumedRecord> records = feed.read(
-                checkpointInDoubt.isPresent() ? 1 : parts.config().maxPollRecords(),
+                doubt.isPresent() ? 1 : parts.config().maxPollRecords(),
                 (record, appendTimeMillis) -> new ConsumedRecord(
                         claim.partition(),
                         claim.groupId(),
@@ -213,8 +230,8 @@ final class Cursor {
                         appendTimeMillis,
                         record,
                         originOf(record.generation())));
-        if (checkpointInDoubt.isPresent() && !records.isEmpty()) {
-            settleDoubt(feed, records.get(0), checkpointInDoubt.getAsLong());
+        if (doubt.isPresent() && !records.isEmpty()) {
+            settle(doubt.get(), feed, records.get(0));
             return;
         }
         noteGenerations(records);
@@ -235,17 +252,25 @@ final class Cursor {
                 : origin;
     }
 
-    private void settleDoubt(PartitionFeed feed, ConsumedRecord first, long checkpoint) {
-        if (!Generations.haveBreakBetween(0, first.received().generation())) {
+    private void settle(Doubt open, PartitionFeed feed, ConsumedRecord record) {
+        long checkpoint = open.checkpoint();
+        if (Generations.haveBreakBetween(open.generation(), record.received().generation())) {
+            reportBreak(feed, checkpoint, open.firstOffset().orElse(record.offset()));
+        } else if (record.offset() >= checkpoint - 1) {
             beginAtCheckpoint(checkpoint, 0);
-            return;
+        } else {
+            doubt = Optional.of(new Doubt(checkpoint, open.generation(), OptionalLong.of(record.offset() + 1)));
+            refetch(0);
         }
+    }
+
+    private void reportBreak(PartitionFeed feed, long checkpoint, long firstOffset) {
         TopicPartition name = claim.partition();
         String message = "the checkpoint of " + name + " is at offset " + checkpoint + " and has no generation, but the"
-                + " group has gone back, and the records from offset " + first.offset() + " on were appended after a"
-                + " recovery or a restore; seek to that offset, or to the checkpoint if they are processed";
+                + " records from offset " + firstOffset + " on may have been appended after a recovery or a restore;"
+                + " seek to that offset, or to the checkpoint if they are processed";
         Map<String, String> metadata = Map.of(
-                "next_offset", Long.toString(first.offset()),
+                "next_offset", Long.toString(firstOffset),
                 "topic", name.topic(),
                 "partition", Integer.toString(name.partition()));
         onFailure(
@@ -296,11 +321,11 @@ final class Cursor {
     }
 
     private void offer(Gap found) {
-        if (checkpointInDoubt.isEmpty()) {
+        if (doubt.isEmpty()) {
             parts.config().gapHandler().onGap(found);
-        } else if (found.nextOffset() >= checkpointInDoubt.getAsLong()) {
+        } else if (found.nextOffset() >= doubt.get().checkpoint()) {
             // No record is left before the checkpoint. The rest of the gap is found again from there.
-            beginAtCheckpoint(checkpointInDoubt.getAsLong(), 0);
+            beginAtCheckpoint(doubt.get().checkpoint(), 0);
         }
         // The gap is gone if the handler has sought another position.
         if (gap.isPresent()) {

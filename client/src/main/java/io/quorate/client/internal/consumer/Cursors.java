@@ -183,8 +183,8 @@ final class Cursors {
         if (checkpoint.groupId() == 0 || checkpoint.groupId() == claim.groupId()) {
             long offset = checkpoint.nextOffset();
             long commit = claim.isInherited() ? claim.startOffset() : offset;
-            if (lastGeneration == 0 && commit < offset && claim.committedGeneration(commit) == 0) {
-                cursor.beginAtCheckpointUnlessLost(offset, commit);
+            if (lastGeneration == 0 && commit < offset) {
+                cursor.beginAtCheckpointUnlessLost(offset, commit, claim.committedGeneration(commit));
             } else {
                 cursor.beginAtCheckpoint(
                         offset, lastGeneration == 0 ? claim.committedGeneration(offset) : lastGeneration);

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.client.ClientConfig;
 import io.quorate.client.ClientMetrics;
+import io.quorate.client.internal.checkpoint.Generations;
 import io.quorate.client.internal.net.Address;
 import io.quorate.client.internal.net.Backoff;
 import io.quorate.client.internal.net.ClientLoop;
@@ -328,7 +329,9 @@ public final class Cluster {
     private void learnMembers(DescribeClusterResponse answer) {
         long generation = answer.getMetadata().getGeneration();
         long commitIndex = answer.getMetadata().getCommitIndex();
-        boolean older = generation < members.generation()
+        boolean restored = generation == metadataLeader.generation()
+                && Generations.mayBeOfOtherHistories(generation, members.generation());
+        boolean older = generation < members.generation() && !restored
                 || generation == members.generation() && commitIndex < members.commitIndex();
         if (older) {
             return;
@@ -384,7 +387,11 @@ public final class Cluster {
         }
         boolean newer = heard.generation() > known.generation();
         boolean fills = heard.generation() == known.generation() && known.leaderId() == 0;
-        return newer || fills ? heard : known;
+        // A restore can give up a history that had higher generations. Its leader has failed by then, and gets no heir.
+        boolean restored = known.leaderId() == 0
+                && heard.leaderId() != 0
+                && Generations.mayBeOfOtherHistories(heard.generation(), known.generation());
+        return newer || fills || restored ? heard : known;
     }
 
     /**
