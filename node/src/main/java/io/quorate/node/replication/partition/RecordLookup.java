@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.replication.timestamps.TimestampScan;
+import io.quorate.node.replication.timestamps.TimestampIndex;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.RecordSearch;
@@ -9,7 +11,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.disk.ReadTurns;
-import io.quorate.node.replication.partition.TimestampIndex.Span;
+import io.quorate.node.replication.timestamps.TimestampIndex.Span;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.LogEntry;

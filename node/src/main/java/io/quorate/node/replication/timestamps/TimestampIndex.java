@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.replication.partition;
+package io.quorate.node.replication.timestamps;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -8,7 +8,7 @@ import java.util.List;
  * Remembers the highest timestamps in the parts of a log that a search has read, so that later searches can skip them.
  * It covers the log from its start without gaps, and only in memory. When it is full, neighbouring spans are joined.
  */
-final class TimestampIndex {
+public final class TimestampIndex {
     /** The limit means about 60 KiB of memory, and spans of 128 MiB in a log of 100 GiB. */
     static final int MAX_SPANS = 1_024;
 
@@ -19,7 +19,7 @@ final class TimestampIndex {
      *
      * @param nextIndex exclusive, like {@code nextOffset}
      */
-    record Span(
+    public record Span(
             long nextIndex,
             long baseOffset,
             long nextOffset,
@@ -53,7 +53,7 @@ final class TimestampIndex {
     private long nextIndex;
 
     /** Forgets the spans that have only trimmed records. */
-    void trim(long keepFromIndex, long lowWatermark) {
+    public void trim(long keepFromIndex, long lowWatermark) {
         while (!spans.isEmpty()
                 && (spans.get(0).nextIndex() <= keepFromIndex || spans.get(0).nextOffset() <= lowWatermark)) {
             firstKeptIndex = spans.remove(0).nextIndex();
@@ -62,7 +62,7 @@ final class TimestampIndex {
     }
 
     /** Adds the entries from {@code firstIndex} on, if they reach beyond the covered ones and leave no gap. */
-    void add(long firstIndex, Span span) {
+    public void add(long firstIndex, Span span) {
         if (firstIndex > nextIndex || span.nextIndex() <= nextIndex) {
             return;
         }
@@ -88,7 +88,7 @@ final class TimestampIndex {
     }
 
     /** The first entry from {@code index} on that may have a timestamp of {@code millis} or later. */
-    long skip(long index, long millis, boolean byAppendTime) {
+    public long skip(long index, long millis, boolean byAppendTime) {
         long next = Math.max(index, firstKeptIndex);
         for (int i = index < nextIndex ? 0 : spans.size(); i < spans.size(); i++) {
             Span span = spans.get(i);
@@ -103,7 +103,7 @@ final class TimestampIndex {
     }
 
     /** The highest timestamp of the spans that have no trimmed record; -1 if there is none. */
-    long maxKeptMillis(long lowWatermark, boolean byAppendTime) {
+    public long maxKeptMillis(long lowWatermark, boolean byAppendTime) {
         return spans.stream()
                 .filter(span -> span.baseOffset() >= lowWatermark)
                 .mapToLong(span -> span.maxMillis(byAppendTime))

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.replication.partition;
+package io.quorate.node.replication.timestamps;
 
 import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.RecordSearch.Match;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Only records that cannot be decoded are judged by their header. If one of them may match, the search ends at the
  * first of them. The reader then gets them all, or is told that it cannot.
  */
-final class TimestampScan {
+public final class TimestampScan {
     /** A step ends after this many decompressed bytes, so that other reads get their turn on the thread. */
     private static final long MAX_DECODED_BYTES = 2 << 20;
 
@@ -35,14 +35,14 @@ final class TimestampScan {
     private @Nullable Match match;
 
     /** @param wantedMillis the lowest timestamp that matches; 0 or more */
-    TimestampScan(RecordSearch search, long wantedMillis, long lowWatermark) {
+    public TimestampScan(RecordSearch search, long wantedMillis, long lowWatermark) {
         this.search = search;
         this.wantedMillis = wantedMillis;
         this.lowWatermark = lowWatermark;
     }
 
     /** Scans at least the first of these consecutive entries, and returns how far it got. */
-    TimestampIndex.Span scan(List<LogEntry> entries) {
+    public TimestampIndex.Span scan(List<LogEntry> entries) {
         LogEntry last = entries.get(0);
         long sizeBytes = 0;
         long maxAppendMillis = NONE;
@@ -67,7 +67,7 @@ final class TimestampScan {
     }
 
     /** The best of the scanned records. */
-    Optional<Match> match() {
+    public Optional<Match> match() {
         return Optional.ofNullable(match);
     }
 
