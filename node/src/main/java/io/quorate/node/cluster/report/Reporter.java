@@ -16,6 +16,7 @@ import io.quorate.node.cluster.ask.ProtobufKind;
 import io.quorate.node.cluster.coordinator.GroupReports;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.group.ReplicaObserver.GroupGauge;
+import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.log.NodeId;
@@ -320,15 +321,15 @@ public final class Reporter {
         private void addGenerations(ListGenerationsRequest request, NodeReport.Builder report, Runnable next) {
             Result<TopicState.PartitionState> partition =
                     node.registry().findPartition(new TopicPartition(request.getTopic(), request.getPartition()));
-            Optional<Replica> replica = partition instanceof Result.Ok<TopicState.PartitionState> found
-                    ? node.replicas().replica(found.value().groupId()).filter(Replica::isRunning)
+            Optional<PartitionLog> log = partition instanceof Result.Ok<TopicState.PartitionState> found
+                    ? node.replicas().log(found.value().groupId())
                     : Optional.empty();
-            if (replica.isEmpty()) {
+            if (log.isEmpty()) {
                 next.run();
                 return;
             }
             probe(
-                    (probe, done) -> probe.generations(replica.get(), request, generations -> {
+                    (probe, done) -> probe.generations(log.get(), request, generations -> {
                         generations.ifPresent(report::setGenerations);
                         done.run();
                     }),

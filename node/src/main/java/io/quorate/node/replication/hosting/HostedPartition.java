@@ -4,6 +4,7 @@ package io.quorate.node.replication.hosting;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.log.NodeId;
@@ -14,6 +15,11 @@ record HostedPartition(PartitionReplica partition) implements HostedReplica {
     @Override
     public Replica replica() {
         return partition.replica();
+    }
+
+    @Override
+    public PartitionLog log() {
+        return partition.log();
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
@@ -21,6 +22,10 @@ public interface HostedReplica {
     }
 
     Replica replica();
+
+    default PartitionLog log() {
+        return PartitionLog.withoutRecords(replica());
+    }
 
     /** Takes over the settings of the replica's topic. */
     default void configure(TopicSettings settings) {}

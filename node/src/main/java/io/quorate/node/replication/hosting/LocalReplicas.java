@@ -13,6 +13,7 @@ import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
@@ -557,6 +558,11 @@ public final class LocalReplicas {
     /** Empty unless the replica is open. */
     public Optional<HostedReplica> hosted(long groupId) {
         return Optional.ofNullable(slots.get(groupId)).flatMap(ReplicaSlot::replica);
+    }
+
+    /** The log of a replica that runs. It answers with values, by callback. */
+    public Optional<PartitionLog> log(long groupId) {
+        return hosted(groupId).filter(found -> found.replica().isRunning()).map(HostedReplica::log);
     }
 
     /** Whether the registry wants a replica here whose tenure has ended, so that it has no log. */

@@ -1,22 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
-import io.quorate.logstore.LogStore;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.GenerationEnd;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.replica.Replica;
-import io.quorate.raft.log.EntryType;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.TermStarts;
-import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.TreeMap;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.LongPredicate;
 
 /**
  * Tells whether the applied log has the records that a reader has seen. The reader names its next offset, and the
@@ -33,25 +24,19 @@ import java.util.function.LongPredicate;
  * comparisons, and the guessed generations of an accepted loss mislead nobody.
  */
 final class History {
-    /**
-     * The first record that is kept stands in for a trimmed break, which may lie far before it. A consumer may have
-     * committed that record at once, and its coordinator's clock may be behind by this much.
-     */
-    private static final long SKEW_MILLIS = 5_000;
-
-    private final Executor readExecutor;
     private final PartitionReplica partition;
     private final Replica replica;
+    private final PartitionLog log;
 
     /** The applied term when the log was last searched for breaks. */
     private long searchedTerm;
 
     private long breakTerm;
 
-    History(Executor readExecutor, PartitionReplica partition) {
-        this.readExecutor = readExecutor;
+    History(PartitionReplica partition) {
         this.partition = partition;
         this.replica = partition.replica();
+        this.log = partition.log();
     }
 
     /**
@@ -118,20 +103,20 @@ final class History {
         if (generation > appliedTerm()) {
             // The reader has followed a history that began at or after this log's newest break.
             long applied = appliedTerm();
-            endWhile(
+            log.findEndWhile(
                     term -> Breaks.lieBetween(term, applied),
                     found -> answer.accept(found.flatMap(end -> changedAt(Math.min(offset, end.offset())))));
             return;
         }
-        endWhile(
+        log.findEndWhile(
                 term -> term <= generation,
                 found -> answer.accept(found.flatMap(end -> {
                     // If the break itself is trimmed, nothing tells any more on which side of it the reader's offset
                     // was.
                     boolean isKnown = end.isTrimmed()
-                            ? !Breaks.lieBetween(generation, end.term())
-                                    && (generation >= breakTerm() || end.term() < breakTerm())
-                            : end.term() == generation;
+                            ? !Breaks.lieBetween(generation, end.generation())
+                                    && (generation >= breakTerm() || end.generation() < breakTerm())
+                            : end.generation() == generation;
                     return isKnown && offset <= end.offset()
                             ? new Result.Ok<>(OptionalLong.empty())
                             : changedAt(Math.min(offset, end.offset()));
@@ -139,111 +124,13 @@ final class History {
     }
 
     private Result<OptionalLong> changedAt(long offset) {
-        return new Result.Ok<>(OptionalLong.of(Math.max(offset, partition.lowWatermark())));
+        return new Result.Ok<>(OptionalLong.of(Math.max(offset, log.startOffset())));
     }
 
     void endOf(long generation, Consumer<Result<GenerationEnd>> answer) {
-        endWhile(
+        log.findEndWhile(
                 term -> term <= generation,
-                found -> answer.accept(found.flatMap(
-                        end -> new Result.Ok<>(new GenerationEnd(Math.min(generation, end.term()), end.offset())))));
-    }
-
-    /**
-     * The end of the oldest terms of the log.
-     *
-     * @param term the last of them; if they are all trimmed, the last term that was trimmed
-     * @param offset the low-water mark if they are all trimmed
-     */
-    private record End(long term, long offset, boolean isTrimmed) {}
-
-    /** Finds the end of the applied terms that pass the test. It reads at most one entry, the first of a leader. */
-    private void endWhile(LongPredicate isEarly, Consumer<Result<End>> answer) {
-        TermStarts terms = replica.core().terms();
-        long applied = replica.appliedIndex();
-        long before = lastTrimmedIndex();
-        long index = applied;
-        while (index > before && !isEarly.test(terms.termAt(index))) {
-            index = Math.max(before, terms.firstIndexOfTermAt(index) - 1);
-        }
-        long term = terms.termAt(index);
-        long next = index + 1;
-        OptionalLong inMemory = index == applied
-                ? OptionalLong.of(partition.machine().nextOffset())
-                : replica.core().offsetAt(next);
-        if (!isEarly.test(term)) {
-            answer.accept(new Result.Ok<>(new End(term, partition.lowWatermark(), true)));
-        } else if (inMemory.isPresent()) {
-            answer.accept(new Result.Ok<>(new End(term, inMemory.getAsLong(), false)));
-        } else {
-            read(log -> new End(term, baseOffset(log, next), false), answer);
-        }
-    }
-
-    /** Finds all breaks that the applied log shows. */
-    void findBreaks(Consumer<Result<Breaks.Found>> answer) {
-        TermStarts terms = replica.core().terms();
-        long applied = replica.appliedIndex();
-        long trimmed = lastTrimmedIndex();
-        // By the index after each break: its generation.
-        Map<Long, Long> starts = new TreeMap<>();
-        long trimmedTerm = terms.termAt(trimmed);
-        if (Breaks.lieBetween(0, trimmedTerm)) {
-            starts.put(trimmed + 1, trimmedTerm);
-        }
-        for (long index = applied; index > trimmed; ) {
-            long term = terms.termAt(index);
-            index = Math.max(trimmed, terms.firstIndexOfTermAt(index) - 1);
-            if (Breaks.lieBetween(terms.termAt(index), term)) {
-                starts.put(index + 1, term);
-            }
-        }
-        long end = partition.machine().nextOffset();
-        long nowMillis = replica.context().time().millis();
-        long generation = replica.core().term();
-        long groupId = partition.name().groupId();
-        read(
-                log -> new Breaks.Found(
-                        groupId,
-                        generation,
-                        starts.entrySet().stream()
-                                .map(start -> place(
-                                                log,
-                                                start.getValue(),
-                                                start.getValue() == trimmedTerm,
-                                                start.getKey(),
-                                                applied)
-                                        .orElse(new Breaks.Place(start.getValue(), end, nowMillis)))
-                                .toList()),
-                answer);
-    }
-
-    /** Empty if no record follows. Runs on the read thread. Only the entries of elections and trims come before one. */
-    private static Optional<Breaks.Place> place(
-            LogStore log, long generation, boolean isTrimmed, long fromIndex, long toIndex) {
-        for (long index = fromIndex; index <= toIndex; index++) {
-            LogEntry entry = log.read(index, index, 0).get(0);
-            if (entry.type() == EntryType.RECORDS) {
-                long sinceMillis = entry.timestampMillis() - (isTrimmed ? SKEW_MILLIS : 0);
-                return Optional.of(new Breaks.Place(generation, entry.baseOffset(), sinceMillis));
-            }
-        }
-        return Optional.empty();
-    }
-
-    private long lastTrimmedIndex() {
-        return Math.max(replica.core().terms().before().index(), partition.keepFromIndex() - 1);
-    }
-
-    private <T> void read(Function<LogStore, T> work, Consumer<Result<T>> answer) {
-        replica.access().offload(readExecutor, work, found -> answer.accept(new Result.Ok<>(found)), fault -> {
-            answer.accept(new Result.Refused<>(PartitionRefusals.ofReadFault(partition.name(), fault)));
-            replica.health().onReadFailed(fault);
-        });
-    }
-
-    /** Runs on the read thread. That thread also deletes segments, so the entry cannot vanish before it is read. */
-    private static long baseOffset(LogStore log, long index) {
-        return log.read(index, index, 0).get(0).baseOffset();
+                found -> answer.accept(found.flatMap(end ->
+                        new Result.Ok<>(new GenerationEnd(Math.min(generation, end.generation()), end.offset())))));
     }
 }

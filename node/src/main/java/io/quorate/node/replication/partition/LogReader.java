@@ -120,7 +120,7 @@ final class LogReader implements ReadSession {
     /** Sets the start and end of the read from the current marks. Returns a refusal if the start is out of range. */
     Optional<Refusal> begin(OptionalLong stalenessMillis) {
         stalenessAtBegin = stalenessMillis;
-        long lowWatermark = partition.lowWatermark();
+        long lowWatermark = partition.log().startOffset();
         long highWatermark = partition.machine().nextOffset();
         startOffset = startOf(spec.from(), lowWatermark, highWatermark);
         // Offsets are unsigned on the wire, so a negative one is beyond the end of any log.
@@ -221,9 +221,9 @@ final class LogReader implements ReadSession {
         }
         partition.replica().noteReader();
         long applied = partition.replica().appliedIndex();
-        long lowWatermark = partition.lowWatermark();
+        long lowWatermark = partition.log().startOffset();
         // Entries before the first kept index hold no kept records, so they can be skipped.
-        nextIndex = nextIndex == 0 ? 0 : Math.max(nextIndex, partition.keepFromIndex());
+        nextIndex = nextIndex == 0 ? 0 : Math.max(nextIndex, partition.log().keepFromIndex());
         if (nextOffset < lowWatermark) {
             refuse(PartitionRefusals.trimmed(partition.name(), nextOffset, lowWatermark));
         } else if (nextOffset >= endOffset) {

@@ -135,7 +135,7 @@ final class PartitionAppends {
 
         @Override
         public long lowWatermark() {
-            return partition.lowWatermark();
+            return partition.log().startOffset();
         }
 
         @Override

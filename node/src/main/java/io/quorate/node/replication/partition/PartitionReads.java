@@ -59,7 +59,6 @@ final class PartitionReads {
     private final ReadTurns readTurns;
     private final DiskWatch disk;
     private final LeaderLocator leaders;
-    private final TimeLookup lookup;
     private final PartitionReplica partition;
     private final GroupName name;
     private final Replica replica;
@@ -78,19 +77,17 @@ final class PartitionReads {
             ReadTurns readTurns,
             DiskWatch disk,
             LeaderLocator leaders,
-            TimeLookup lookup,
             PartitionReplica partition) {
         this.loop = loop;
         this.readExecutor = readExecutor;
         this.readTurns = readTurns;
         this.disk = disk;
         this.leaders = leaders;
-        this.lookup = lookup;
         this.partition = partition;
         this.name = partition.name();
         this.replica = partition.replica();
         this.confirmations = new Confirmations(loop.clock(), replica);
-        this.history = new History(readExecutor, partition);
+        this.history = new History(partition);
     }
 
     void tail(Freshness freshness, Consumer<Result<Marks>> answer) {
@@ -105,7 +102,15 @@ final class PartitionReads {
         Demand demand = demand(freshness, NO_OFFSET, freshness.maxStalenessMillis());
         begin(
                 demand,
-                () -> lookup.find(appendTimeMillis, stalenessFor(demand), answer),
+                () -> {
+                    OptionalLong staleness = stalenessFor(demand);
+                    partition
+                            .log()
+                            .findOffset(
+                                    appendTimeMillis,
+                                    found -> answer.accept(found.map(offset -> new FoundOffset(
+                                            offset, partition.marks().withStaleness(staleness)))));
+                },
                 refusal -> answer.accept(new Result.Refused<>(refusal)));
     }
 
@@ -132,7 +137,7 @@ final class PartitionReads {
     void findBreaks(Consumer<Result<Breaks.Found>> answer) {
         begin(
                 demand(Freshness.of(ReadConsistency.UNCONFIRMED_LEADER), NO_OFFSET, 0),
-                () -> history.findBreaks(answer),
+                () -> partition.log().findBreaks(answer),
                 refusal -> answer.accept(new Result.Refused<>(refusal)));
     }
 
@@ -247,7 +252,7 @@ final class PartitionReads {
     /** The start offset counts too: a replica that merely lags must not say that the offset does not exist. */
     private boolean coversSession(Demand demand) {
         return demand.seen()
-                .filter(seen -> partition.lowWatermark() >= seen.lowWatermark()
+                .filter(seen -> partition.log().startOffset() >= seen.lowWatermark()
                         && partition.machine().nextOffset()
                                 >= Math.max(seen.highWatermark(), demand.from().offset()))
                 .isPresent();

@@ -55,15 +55,11 @@ public final class PartitionReplica implements ReplicaListener {
     private final GroupName name;
     private final PartitionStateMachine machine;
     private final Replica replica;
+    private final PartitionLog records;
     private final PartitionAppends appends;
     private final PartitionReads reads;
     private final LogTrimmer trimmer;
     private long ledTerm;
-
-    /** The start of the log on this disk when the replica was last opened, repaired or restored from a snapshot. */
-    private long heldFromOffset;
-
-    private long heldFromIndex;
     private boolean stopped;
 
     /** Null unless sampled appends are under way. */
@@ -85,19 +81,14 @@ public final class PartitionReplica implements ReplicaListener {
         this.machine = new PartitionStateMachine(name);
         log.state().ifPresent(machine::restore);
         this.replica = new Replica(sharedContext, name, log, cores, machine, this);
+        this.records = new PartitionLog(replica, machine);
         ReplicaContext context = replica.context();
         this.space = context.disk().space();
         this.leaders = context.locator();
         this.appends = new PartitionAppends(
                 context.loop(), context.time(), space, context.budget(), context.features(), this, settings);
         this.reads = new PartitionReads(
-                context.loop(),
-                context.readExecutor(),
-                context.readTurns(),
-                context.disk(),
-                leaders,
-                new TimeLookup(context.time(), context.readExecutor(), this),
-                this);
+                context.loop(), context.readExecutor(), context.readTurns(), context.disk(), leaders, this);
         this.trimmer = new LogTrimmer(
                 context.self(),
                 context.loop(),
@@ -106,7 +97,6 @@ public final class PartitionReplica implements ReplicaListener {
                 context.raft().electionTimeoutTicks(),
                 this,
                 Retention.of(settings));
-        noteBeginning();
     }
 
     public GroupName name() {
@@ -134,27 +124,13 @@ public final class PartitionReplica implements ReplicaListener {
         return replica.view(machine.nextOffset());
     }
 
-    private void noteBeginning() {
-        heldFromOffset = replica.store().firstOffset();
-        heldFromIndex = replica.store().firstIndex();
-    }
-
-    /**
-     * First offset that can be read here. A replica that started from a snapshot lacks the trimmed records, even if it
-     * has not applied the trim yet.
-     */
-    long lowWatermark() {
-        return Math.max(machine.lowWatermark(), heldFromOffset);
-    }
-
-    /** First index that is on this disk and not trimmed. */
-    long keepFromIndex() {
-        return Math.max(machine.keepFromIndex(), heldFromIndex);
+    public PartitionLog log() {
+        return records;
     }
 
     public Marks marks() {
         return new Marks(
-                lowWatermark(),
+                records.startOffset(),
                 machine.nextOffset(),
                 replica.core().term(),
                 replica.core().leader().map(MemberId::node).map(NodeId::value).orElse(0),
@@ -354,12 +330,12 @@ public final class PartitionReplica implements ReplicaListener {
 
     @Override
     public void onRepaired() {
-        noteBeginning();
+        records.noteBeginning();
     }
 
     @Override
     public void onRestored() {
-        noteBeginning();
+        records.noteBeginning();
         reads.onRestored();
         onApplied(replica.appliedIndex());
     }

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
-import io.quorate.node.replication.timestamps.TimestampScan;
-import io.quorate.node.replication.timestamps.TimestampIndex;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.RecordSearch;
@@ -11,8 +9,10 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.disk.ReadTurns;
-import io.quorate.node.replication.timestamps.TimestampIndex.Span;
 import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.timestamps.TimestampIndex;
+import io.quorate.node.replication.timestamps.TimestampIndex.Span;
+import io.quorate.node.replication.timestamps.TimestampScan;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.wire.CodecUnavailableException;
@@ -95,8 +95,8 @@ final class RecordLookup {
     }
 
     private void begin(Search search) {
-        search.lowWatermark = partition.lowWatermark();
-        search.nextIndex = Math.max(1, partition.keepFromIndex());
+        search.lowWatermark = partition.log().startOffset();
+        search.nextIndex = Math.max(1, partition.log().keepFromIndex());
         search.lastIndex = replica.appliedIndex();
         search.best = Optional.empty();
         index.trim(search.nextIndex, search.lowWatermark);
@@ -107,7 +107,8 @@ final class RecordLookup {
     private void step() {
         while (!scanning && !searches.isEmpty()) {
             Search search = searches.getFirst();
-            if (search.lowWatermark != partition.lowWatermark() || search.nextIndex < partition.keepFromIndex()) {
+            if (search.lowWatermark != partition.log().startOffset()
+                    || search.nextIndex < partition.log().keepFromIndex()) {
                 // A trim may have taken the best record so far.
                 begin(search);
             }

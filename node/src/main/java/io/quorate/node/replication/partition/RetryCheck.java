@@ -71,7 +71,7 @@ final class RetryCheck {
                 && !waiting.isEmpty()
                 && waiting.element().baseOffset() < partition.machine().nextOffset()) {
             Retry retry = waiting.element();
-            if (retry.baseOffset() + retry.count() <= partition.lowWatermark()) {
+            if (retry.baseOffset() + retry.count() <= partition.log().startOffset()) {
                 waiting.remove().answer().accept(new Result.Ok<>(true));
             } else if (replica.isBeingReplaced()) {
                 waiting.remove().answer().accept(new Result.Refused<>(PartitionRefusals.catchingUp(partition.name())));
@@ -85,7 +85,7 @@ final class RetryCheck {
 
     private void begin(Retry retry) {
         comparing = true;
-        long kept = Math.max(retry.baseOffset(), partition.lowWatermark());
+        long kept = Math.max(retry.baseOffset(), partition.log().startOffset());
         LogEntry recent = inMemory(kept);
         Function<LogStore, LogEntry> original = log -> recent != null ? recent : read(log, kept);
         replica.access()

@@ -605,6 +605,11 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         return machine.lowWatermark();
     }
 
+    /** The log on this disk must keep the records from this offset on. Readers start at the low-water mark. */
+    public long keepFromOffset() {
+        return machine.lowWatermark();
+    }
+
     /** Entries before this index are deleted, or about to be. */
     public long firstReadableIndex() {
         return upkeep.firstReadableIndex();

@@ -63,25 +63,25 @@ public final class SegmentUpkeep {
      * partition without writers no segment ends, so the second snapshot would never come.
      */
     public void takeSnapshotOfNoRecords() {
-        if (replica.isRunning() && machine.lowWatermark() == machine.nextOffset()) {
+        if (replica.isRunning() && replica.keepFromOffset() == machine.nextOffset()) {
             applier.takeSnapshot();
         }
     }
 
     /**
-     * Deletes the first segment if all of it is before {@code keepFromIndex}, below the low-water mark and covered by
-     * snapshots. One call at a time, and not while the log is being replaced.
+     * Deletes the first segment if all of it is before {@code keepFromIndex}, below {@link Replica#keepFromOffset}
+     * and covered by snapshots. One call at a time, and not while the log is being replaced.
      *
      * @param onDone gets true if a segment was deleted
      */
     void trim(long keepFromIndex, Consumer<Boolean> onDone) {
         long to = Math.min(keepFromIndex, snapshots.newestSaved() + 1);
-        long lowWatermark = machine.lowWatermark();
+        long keepFromOffset = replica.keepFromOffset();
         trimmingTo = Math.min(to, firstKeptByTrim());
         replica.access()
                 .offload(
                         readExecutor,
-                        log -> log.trimPrefix(to, lowWatermark),
+                        log -> log.trimPrefix(to, keepFromOffset),
                         deleted -> {
                             trimmingTo = 0;
                             if (deleted) {
