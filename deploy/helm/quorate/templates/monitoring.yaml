@@ -57,5 +57,5 @@ spec:
           labels: {severity: critical, namespace: {{ quote .Release.Namespace }}}
           annotations:
             summary: Prometheus finds no pod of the cluster {{ $job }}.
-            runbook_url: docs/guides/monitoring.md#all-nodes-are-down
+            runbook_url: docs/guides/troubleshooting.md#all-nodes-are-down
 {{- end }}

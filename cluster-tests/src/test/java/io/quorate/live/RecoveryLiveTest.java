@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("scenarios")
 @Timeout(300)
 class RecoveryLiveTest {
-    private static final Path GUIDE = Path.of("..", "docs", "guides", "repairs.md");
+    private static final Path GUIDE = Path.of("..", "docs", "guides", "troubleshooting.md");
 
     private final List<String> launcher = QuorateProcess.usualLauncher();
 

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Keeps the accounts of all users, and admits actions by their quotas (docs/guides/quotas.md). Requests and connections
+ * Keeps the accounts of all users, and admits actions by their quotas (docs/guides/users.md). Requests and connections
  * count at the node that the client talks to. Records count at the node that serves them.
  */
 public final class Quotas {
