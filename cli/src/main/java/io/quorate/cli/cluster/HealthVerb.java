@@ -37,7 +37,10 @@ import picocli.CommandLine.Parameters;
         description = {
             "For health checks of containers and service managers. For the whole cluster, use quorate cluster status.",
             "Exit code 0 if the node is ready, 3 if it is up but not ready, 6 if it does not answer.",
-            "It needs no login. Exit code 7 if TLS fails."
+            "It needs no login. Exit code 7 if TLS fails.",
+            "A node has caught up when each replica has reached its leader's commit once since the start. Later lag does"
+                    + " not count, nor does a partition that has had no leader for 5 seconds. A damaged replica must be repaired"
+                    + " first."
         })
 public final class HealthVerb extends Verb {
     private static final String LISTEN_KEY = "QUORATE_CLIENT_LISTEN";

@@ -15,7 +15,9 @@ import picocli.CommandLine.Option;
         header = "Restart all nodes, one after the other, while the cluster is in use.",
         description = {
             "For each node: wait until it can stop, drain it, run the command, wait until it has started and caught up.",
-            "It stops at the first trouble. Only one restart runs in a cluster at a time."
+            "It stops at the first trouble. Only one restart runs in a cluster at a time.",
+            "A node for which the command has run then stays drained. To give up instead of resuming, run quorate node"
+                    + " undrain for it. After an interrupted restart, the next can begin in 30 seconds."
         })
 public final class ClusterRestartVerb extends MaintenanceVerb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value

@@ -25,7 +25,9 @@ import picocli.CommandLine.Parameters;
                     + " Records that are in no backup are lost. So are records that are in some backups only, unless the nodes"
                     + " with the newest backups start first.",
             "Readers that have seen lost records are told so. Nodes that were not restored cannot join.",
-            DirectoryAdvice.INSTEAD_OF_ADOPTING
+            DirectoryAdvice.INSTEAD_OF_ADOPTING,
+            "Adopt all copies with the same release. If you restore a backup twice, keep the nodes of the first restore"
+                    + " off: the others cannot tell them from their own."
         })
 final class NodeAdoptVerb extends Verb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value

@@ -17,7 +17,10 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "drain",
         header = "Move all leaderships away from a node, and keep them away.",
-        description = "The node keeps its replicas. It stays drained through restarts, until quorate node undrain.")
+        description = {
+            "The node keeps its replicas. It stays drained through restarts, until quorate node undrain.",
+            "It still leads a partition that no other replica can lead."
+        })
 final class NodeDrainVerb extends MaintenanceVerb {
     @Parameters(paramLabel = "NODE")
     private int node;

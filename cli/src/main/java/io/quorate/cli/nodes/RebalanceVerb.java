@@ -12,7 +12,10 @@ import picocli.CommandLine.Option;
 @Command(
         name = "rebalance",
         header = "Spread replicas and leaders evenly over the nodes, some at a time.",
-        description = "If the metadata leader changes meanwhile, the remaining moves are dropped: run it again.")
+        description = {
+            "If the metadata leader changes meanwhile, the remaining moves are dropped: run it again.",
+            "Each node takes part in at most four moves at a time. The spread over zones counts more than an even load."
+        })
 public final class RebalanceVerb extends ClientVerb {
     @Option(names = "--dry-run", description = "Only print the moves.")
     private boolean dryRun;

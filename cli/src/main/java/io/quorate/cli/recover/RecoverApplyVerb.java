@@ -21,7 +21,9 @@ import picocli.CommandLine.Parameters;
         header = "Apply a plan to a stopped survivor.",
         description = {
             "Apply the same plan to every survivor, and then start them. It deletes no log, but it cannot be undone.",
-            "After an interruption, repeat it, with or without the plan."
+            "After an interruption, repeat it, with or without the plan.",
+            "If you have forgotten a survivor, make a new plan before you start any: a later plan prefers the logs of a"
+                    + " survivor that has served again, even to longer ones."
         })
 final class RecoverApplyVerb extends RecoveryStep {
     @SuppressWarnings("NullAway.Init") // picocli requires a value

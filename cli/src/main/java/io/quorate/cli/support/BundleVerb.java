@@ -33,7 +33,10 @@ import picocli.CommandLine.Parameters;
             "The file has the status, explanations, and each node's events, settings, metrics, threads, log and limits."
                     + " It names topics, groups, users, hosts and paths.",
             "Needs an administrator, but no majority. quorate explain --from FILE and quorate events --from FILE read it.",
-            "Exit code 0 if the file was written, even if it lacks some nodes; 6 if no node answers."
+            "Exit code 0 if the file was written, even if it lacks some nodes; 6 if no node answers.",
+            "It leaves out the environment and the texts of libraries' messages, which might quote a secret. Its"
+                    + " bundle.json says what it lacks. A secured node that has restarted without a majority does not answer: stop"
+                    + " it, and use --data-dir."
         })
 final class BundleVerb extends ClientVerb {
     private static final DateTimeFormatter TIME =

@@ -34,7 +34,11 @@ import picocli.CommandLine.Parameters;
         description = {
             "All other records are kept. Each lost record keeps its offset, and becomes an empty one with the header quorate.lost.",
             "If the end of the log is destroyed, such records also take all offsets that it may have had.",
-            "Refused as long as another replica may still have the records."
+            "Refused as long as another replica may still have the records.",
+            "If another replica has an intact log that reaches into the destroyed end, the partition goes on from that log"
+                    + " instead. New records may then get the offsets of lost ones, and readers are told so.",
+            "If two damaged replicas each tell you to begin with the other, stop the one that has trimmed the records, and"
+                    + " name it in --gone. A node in --gone must not return with its old directory."
         })
 final class AcceptLossVerb extends ClientVerb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value

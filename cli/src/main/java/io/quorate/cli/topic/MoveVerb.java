@@ -16,8 +16,10 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "move",
         header = "Move the replicas of a partition to other nodes.",
-        description =
-                "New replicas are filled first. Old ones are removed only then. quorate topic describe shows the progress.")
+        description = {
+            "New replicas are filled first. Old ones are removed only then. quorate topic describe shows the progress.",
+            "It does what you say, even against the spread over zones. The next rebalance may undo the move."
+        })
 final class MoveVerb extends ClientVerb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value
     @Parameters(paramLabel = "TOPIC[/PARTITION]", description = "For example orders/3.")
