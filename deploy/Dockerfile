@@ -4,6 +4,9 @@
 #
 # Any base image with a Java 17 (or newer) runtime and a shell will do; deploy/base-image makes one where there is no
 # registry: --build-arg BASE_IMAGE=quorate-base:local
+#
+# To lock a container down: --cap-drop ALL --security-opt no-new-privileges --read-only --tmpfs /tmp:exec
+# The node unpacks native libraries in /tmp or in its volume, so one of the two must allow exec.
 ARG BASE_IMAGE=eclipse-temurin:17-jre
 FROM ${BASE_IMAGE}
 
@@ -27,6 +30,7 @@ EXPOSE 7400 7500 7600
 STOPSIGNAL SIGTERM
 
 # Asks this node alone, at the port of QUORATE_CLIENT_LISTEN, else 7400. It follows QUORATE_TLS_MODE.
+# If TLS is set in a configuration file instead, set QUORATE_CA_FILE and QUORATE_SERVER_NAME.
 # Each probe is a JVM: not too often.
 HEALTHCHECK --interval=10s --timeout=10s --start-period=20s --retries=5 CMD ["quorate", "health"]
 

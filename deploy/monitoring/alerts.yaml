@@ -1,4 +1,4 @@
-# Prometheus's alerts for Quorate; see docs/guides/monitoring.md.
+# Prometheus's alerts for Quorate; see docs/guides/monitoring.md#alerts.
 # Each cluster needs a scrape job of its own, whose name begins with "quorate".
 # runbook_url is a path in the source tree and in the release archive. console is a path at a node's HTTP port.
 groups:

@@ -2,20 +2,27 @@
 
 # Required: the image that you have built from deploy/Dockerfile, such as registry.example/quorate:0.1.0.
 image: ""
+# As in a pod.
 imagePullPolicy: IfNotPresent
-# The names of Secrets.
+# The names of the Secrets for the image's registry.
 imagePullSecrets: []
 
 # 1 to 9. An upgrade with another number adds or removes nodes, and restarts no other pod.
 nodes: 3
-# How many nodes the cluster began with. 0: Helm remembers it. Set it if another program applies the output of `helm template`.
+# How many nodes the cluster began with. 0: Helm remembers it. Set it if a program such as Argo CD applies the output of
+# `helm template`. Then also set adminSecret, and run `quorate cluster resize` after you raise nodes and before you lower it.
 founders: 0
 
 # zones: one pod on a worker, and the zones get equal numbers. workers: one pod on a worker. none: for trials on one worker.
+# The nodes learn their zones from Kubernetes 1.35 on, or in 1.34 with the feature gate PodTopologyLabelsAdmission.
 spread: zones
+# As in a pod.
 nodeSelector: {}
+# As in a pod.
 tolerations: []
+# As in a pod.
 priorityClassName: ""
+# The annotations of the nodes' pods.
 podAnnotations: {}
 
 # Request and limit of a pod, at least 1280Mi. Heap, direct memory and budgets follow from it.
@@ -23,20 +30,22 @@ memory: 1280Mi
 # Only a request: a limit would throttle the node, and cause elections.
 cpu: 1
 
-# The volume of each node. Kubernetes allows no later change of these two values.
 storage:
+  # The volume of each node, at least 1Gi. Fixed at the install; to enlarge the volumes later, edit their claims.
   size: 20Gi
-  # Empty: the default class.
+  # Empty: the default class. Fixed at the install. Unless the class waits for the first consumer, a pod may stay Pending.
   className: ""
 
 tls:
   # secret: the Secret RELEASE-tls, which deploy/helm/secure makes.
-  # cert-manager: an authority for this cluster alone, and a certificate for each node.
+  # cert-manager: an authority for this cluster alone. Keep its Secret RELEASE-authority, since nothing would trust a new one.
   # none: no TLS and no logins. Whoever reaches a Service can read and delete everything.
+  # Fixed at the install.
   source: secret
 # The Secret whose key "admin" has the line name:password. Empty: the chart makes RELEASE-admin, with a random password.
 adminSecret: ""
-# Further names and IP addresses by which clients reach the cluster, such as that of a load balancer.
+# Further names and IP addresses by which clients reach the cluster, such as that of a load balancer, or RELEASE.NAMESPACE.svc
+# with a cluster domain other than cluster.local. Give them to `deploy/helm/secure -h` too.
 hosts: []
 # Lets only the nodes reach each other's peer port. false: no NetworkPolicy.
 networkPolicy:
@@ -46,9 +55,11 @@ networkPolicy:
   # Lets the pods reach the nodes and DNS, and nothing else unless another policy allows it.
   egress: false
 
-# The Service RELEASE, for gRPC, HTTP and Kafka's protocol.
+# The Service RELEASE leads to any ready node. RELEASE-console leads to any node, ready or not, and RELEASE-1 to node 1.
 service:
+  # The type of the Service RELEASE.
   type: ClusterIP
+  # Its annotations, such as those for a load balancer.
   annotations: {}
 
 # For the Prometheus Operator.
@@ -63,10 +74,11 @@ monitoring:
   labels: {}
 
 # Further keys of docs/reference/configuration.md, nested as in quorate.yaml: {raft: {election_timeout_ticks: 40}}.
+# A Job tries them before any pod changes, and its log has the cause of a refusal.
 settings: {}
 # Secrets with files that the settings name. Each is mounted at /etc/quorate/secrets/NAME.
 secrets: []
-# text or json
+# text or json.
 logFormat: text
 # Further options of the JVM. Its sizes follow from memory.
 javaOptions: ""

@@ -25,6 +25,7 @@ import io.quorate.client.security.Resource;
 import io.quorate.client.security.Rule;
 import io.quorate.client.security.SecurityAdmin;
 import io.quorate.client.security.UserChange;
+import io.quorate.manual.CodeBlock;
 import io.quorate.wire.tls.Pem;
 import io.quorate.wire.tls.Trust;
 import java.io.IOException;
@@ -271,6 +272,19 @@ class SecuredClusterTest {
 
     @Test
     @Order(5)
+    @DisplayName("runs the commands of the guide for containers")
+    void guide() {
+        String commands = CodeBlock.of(Path.of("..", "docs", "guides", "containers.md")).stream()
+                .filter(block -> block.notRun().orElse("").endsWith("deploy/secure"))
+                .findFirst()
+                .orElseThrow()
+                .text();
+
+        assertTrue(cluster.run(commands).contains("\"admin\""));
+    }
+
+    @Test
+    @Order(6)
     @DisplayName("runs the tour of the README with its context and its settings for curl")
     void tour() throws IOException {
         admin.admin().createTopic("demo", 1, 3);
