@@ -10,7 +10,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "replace", header = "Move the replicas of a node to another one, and remove it.",
+@Command(
+        name = "replace",
+        header = "Move the replicas of a node to another one, and remove it.",
         description = "A replica goes to a third node if the spread over zones needs that.")
 final class NodeReplaceVerb extends ClientVerb {
     @Parameters(paramLabel = "NODE")

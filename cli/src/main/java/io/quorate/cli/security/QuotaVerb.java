@@ -40,12 +40,12 @@ public final class QuotaVerb extends Verb {
             name = "set",
             header = "Change the limits of a user on each node.",
             description = {
-            "0 removes a limit. The limits that are not named stay.",
-            "Bytes count as they are stored, so compression helps. A user may use a second's quota at once, and a batch of"
-                    + " any size passes; the next ones wait for the excess, or are refused if that takes over 2 seconds.",
-            "Connections count while they have a call under way, those of Kafka's clients always. A Java client opens"
-                    + " several. Health checks and the heartbeats of consumers do not count."
-        })
+                "0 removes a limit. The limits that are not named stay.",
+                "Bytes count as they are stored, so compression helps. A user may use a second's quota at once, and a batch of"
+                        + " any size passes; the next ones wait for the excess, or are refused if that takes over 2 seconds.",
+                "Connections count while they have a call under way, those of Kafka's clients always. A Java client opens"
+                        + " several. Health checks and the heartbeats of consumers do not count."
+            })
     private static final class SetVerb extends AdminVerb {
         @Parameters(paramLabel = "USER", description = "A user, or '*' for the default of all but administrators.")
         private String principal = "";

@@ -39,9 +39,9 @@ public final class TokenVerb extends Verb {
             name = "create",
             header = "Create a token that has the rights of its user.",
             description = {
-            "It prints the token alone on standard output. A token that you create for yourself with a certificate ends with that certificate.",
-            "It survives the removal of that certificate's authority, so revoke it then."
-        })
+                "It prints the token alone on standard output. A token that you create for yourself with a certificate ends with that certificate.",
+                "It survives the removal of that certificate's authority, so revoke it then."
+            })
     private static final class CreateVerb extends AdminVerb {
         @Parameters(arity = "0..1", paramLabel = "USER", description = "Default: the user of this command.")
         private @Nullable String user;

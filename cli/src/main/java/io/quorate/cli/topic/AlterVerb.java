@@ -20,9 +20,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "alter", header = "Give a topic more partitions, more or fewer replicas, or other settings.",
-        description = "It returns before the replicas have changed. That change waits while the nodes that it needs are down, and"
-                    + " another alter withdraws it. With fewer replicas, each partition keeps the first ones in its list that work.")
+@Command(
+        name = "alter",
+        header = "Give a topic more partitions, more or fewer replicas, or other settings.",
+        description =
+                "It returns before the replicas have changed. That change waits while the nodes that it needs are down, and"
+                        + " another alter withdraws it. With fewer replicas, each partition keeps the first ones in its list that work.")
 final class AlterVerb extends ClientVerb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value
     @Parameters(paramLabel = "TOPIC")
