@@ -29,14 +29,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 @DisplayName("A batch of version 2")
 class Version2Test {
     @Test
-    @DisplayName("has the bytes of the example in docs/reference/record-batch.md")
+    @DisplayName("has the bytes of the example in docs/internals/record-batch.md")
     void example() throws IOException {
         RecordBatchBuilder builder = RecordBatchBuilder.version2(0, BatchCompressor.NONE);
         builder.append(TIME, bytes("k"), bytes("aéb"));
         builder.append(TIME + 2_000, null, null, List.of(new RecordHeader("x", hex("010203"))));
 
         String documented =
-                Files.readString(Path.of("../docs/reference/record-batch.md")).split("```(text)?", -1)[1];
+                Files.readString(Path.of("../docs/internals/record-batch.md")).split("```(text)?", -1)[1];
 
         assertEquals(
                 documented.replaceAll("  .*|\\s", ""),

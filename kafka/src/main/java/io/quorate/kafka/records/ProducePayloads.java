@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Turns the records of a Produce request into a batch of version 2, which has Kafka's layout after its first 16 bytes
- * (docs/reference/record-batch.md). An I/O loop or the partition verifies the checksum and the other fields.
+ * (docs/internals/record-batch.md). An I/O loop or the partition verifies the checksum and the other fields.
  */
 final class ProducePayloads {
     private static final int LENGTH_AT = 8;

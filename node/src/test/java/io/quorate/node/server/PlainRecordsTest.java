@@ -351,7 +351,7 @@ class PlainRecordsTest {
         assertEquals(List.of(4L), offsets(plain().setOffset(4)));
     }
 
-    /** An honest header with a valid checksum (docs/reference/record-batch.md), then 20 MiB of zeros. */
+    /** An honest header with a valid checksum (docs/internals/record-batch.md), then 20 MiB of zeros. */
     private static byte[] bombOfThreeRecords() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         bytes.write(compressed(3, 10_000), 0, 61);

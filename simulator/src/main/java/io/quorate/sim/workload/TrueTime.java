@@ -20,7 +20,7 @@ public final class TrueTime {
     private static final int TOLERANCE_MILLIS = 10_000;
 
     /**
-     * The position of the first timestamp in a batch (docs/reference/record-batch.md). Writers put the virtual time
+     * The position of the first timestamp in a batch (docs/internals/record-batch.md). Writers put the virtual time
      * there.
      */
     private static final int BASE_TIMESTAMP_POSITION = 40;

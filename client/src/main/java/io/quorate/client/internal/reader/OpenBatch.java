@@ -21,7 +21,7 @@ final class OpenBatch {
     /** The memory of the objects around the bytes of a record or header, roughly. */
     private static final int OBJECT_BYTES = 100;
 
-    // Positions in a batch: docs/reference/record-batch.md.
+    // Positions in a batch: docs/internals/record-batch.md.
     private static final int VERSION_AT = 4;
     private static final int COUNT_OF_VERSION_1_AT = 12;
     private static final int COUNT_OF_VERSION_2_AT = 57;
