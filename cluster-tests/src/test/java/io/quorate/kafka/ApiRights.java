@@ -62,10 +62,13 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** The rights that each of Kafka's APIs needs, with a sample request. No sample takes anything from a later one. */
-final class ApiRights {
+/**
+ * The rights that each of Kafka's APIs needs, with a sample request. No sample takes anything from a later one.
+ * docs/reference/rights.md is written from these rows.
+ */
+public final class ApiRights {
     /** The APIs that need no login. */
-    static final List<ApiMessageType> BEFORE_LOGIN =
+    public static final List<ApiMessageType> BEFORE_LOGIN =
             List.of(ApiMessageType.API_VERSIONS, ApiMessageType.SASL_HANDSHAKE, ApiMessageType.SASL_AUTHENTICATE);
 
     private static final String TOPIC = "orders";
@@ -76,10 +79,11 @@ final class ApiRights {
 
     /**
      * @param rights such as "read group shop"; none if a login is enough
+     * @param when the requests that need these rights, if others of the API need different ones
      * @param sample makes the request for a version
      */
-    record Row(List<String> rights, IntFunction<ApiMessage> sample) {
-        ApiMessageType api() {
+    public record Row(List<String> rights, String when, IntFunction<ApiMessage> sample) {
+        public ApiMessageType api() {
             return ApiMessageType.fromApiKey(sample.apply(0).apiKey());
         }
 
@@ -94,7 +98,7 @@ final class ApiRights {
     private ApiRights() {}
 
     /** @param id that of the topic "orders" */
-    static List<Row> rows(Uuid id) {
+    public static List<Row> rows(Uuid id) {
         ApiRights all = new ApiRights();
         all.addRecords(id);
         all.addTopics();
@@ -121,11 +125,20 @@ final class ApiRights {
         add(rights, version -> sample);
     }
 
+    private void add(String rights, String when, ApiMessage sample) {
+        add(rights, when, version -> sample);
+    }
+
     private void add(String rights, IntFunction<ApiMessage> sample) {
+        add(rights, "", sample);
+    }
+
+    private void add(String rights, String when, IntFunction<ApiMessage> sample) {
         rows.add(new Row(
                 Stream.of(rights.split(", ", -1))
                         .filter(right -> !right.equals("login"))
                         .toList(),
+                when,
                 sample));
     }
 
@@ -183,6 +196,7 @@ final class ApiRights {
         add("login", version -> new MetadataRequestData().setTopics(version == 0 ? List.of() : null));
         add(
                 "describe topic orders",
+                "of a named topic",
                 new MetadataRequestData()
                         .setTopics(List.of(new MetadataRequestData.MetadataRequestTopic().setName(TOPIC))));
         CreateTopicsRequestData create = new CreateTopicsRequestData();
@@ -192,7 +206,7 @@ final class ApiRights {
                         .setNumPartitions(1)
                         .setReplicationFactor((short) 1));
         add("create topic orders", create);
-        add("create cluster", create);
+        add("create cluster", "instead", create);
         CreatePartitionsRequestData grow = new CreatePartitionsRequestData();
         grow.topics()
                 .add(new CreatePartitionsRequestData.CreatePartitionsTopic()
@@ -291,7 +305,7 @@ final class ApiRights {
 
     private void addSettings() {
         add("describe_configs topic orders", describeConfigs(TOPIC_RESOURCE, TOPIC));
-        add("describe_configs cluster", describeConfigs(BROKER_RESOURCE, ""));
+        add("describe_configs cluster", "of a broker", describeConfigs(BROKER_RESOURCE, ""));
         add("describe_configs cluster", new ListConfigResourcesRequestData());
         AlterConfigsRequestData replace = new AlterConfigsRequestData();
         replace.resources()
@@ -302,8 +316,9 @@ final class ApiRights {
         add("alter_configs topic orders", setConfig(TOPIC_RESOURCE, TOPIC, "max.message.bytes"));
         add(
                 "alter_configs topic orders, delete topic orders",
+                "of the retention or `cleanup.policy`",
                 setConfig(TOPIC_RESOURCE, TOPIC, "retention.ms").setValidateOnly(true));
-        add("alter_configs cluster", setConfig(BROKER_RESOURCE, "", "num.partitions"));
+        add("alter_configs cluster", "of the default broker", setConfig(BROKER_RESOURCE, "", "num.partitions"));
     }
 
     private static ApiMessage describeConfigs(byte type, String name) {

@@ -1,22 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.base;
 
-/** The exit codes. Scripts rely on them; docs/reference/cli.md documents them. */
+/** The exit codes. Scripts rely on them; their comments are the table in docs/reference/cli.md. */
 public final class ExitCode {
+    /** Done, or stopped as asked. */
     public static final int OK = 0;
+    /** Failed: an I/O error, a port in use, a bug, or {@code bench} has lost something. */
     public static final int FAILED = 1;
+    /** The command line, the configuration or the input is wrong. */
     public static final int USAGE = 2;
-    /** The cluster answered, and has a problem. */
+    /** A verb that checks something has found a problem or damage. */
     public static final int UNHEALTHY = 3;
-
+    /** There is no such topic, partition, group, node, file, context, user, token or rule. */
     public static final int NOT_FOUND = 4;
-    /** The request contradicts the state of the cluster. Includes fenced writers. */
+    /** Refused because of the state of things, such as a fenced writer or a data directory that is in use. */
     public static final int PRECONDITION = 5;
     /** No node could serve the request in time. The same request may succeed later. */
     public static final int UNAVAILABLE = 6;
     /** TLS failed, the login is not valid, or the user lacks a right. */
     public static final int DENIED = 7;
-    /** Set by the JVM itself when SIGINT ends it. */
+    /** Interrupted with Ctrl-C. The JVM itself sets this code. */
     public static final int INTERRUPTED = 130;
 
     private ExitCode() {}

@@ -10,14 +10,10 @@ import io.quorate.kafka.admin.ConfigValue.Source;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
-import java.io.IOException;
 import java.lang.reflect.Field;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.config.TopicConfig;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -84,19 +80,6 @@ class TopicConfigsTest {
         assertEquals(
                 Source.NODE_CONFIGURATION,
                 read(TopicSettings.DEFAULT, "max.message.bytes").source());
-    }
-
-    @Test
-    @DisplayName("that has no effect is listed as such in docs/reference/kafka.md")
-    void page() throws IOException {
-        String page =
-                Files.readString(Path.of("..", "docs", "reference", "kafka.md")).replace('\n', ' ');
-        String list = TopicSetting.all().values().stream()
-                .filter(row -> !row.hasEffect())
-                .map(row -> "`" + row.name() + "`")
-                .collect(Collectors.joining(", ", "documentation: ", "."));
-
-        assertTrue(page.contains(list), list);
     }
 
     @Test

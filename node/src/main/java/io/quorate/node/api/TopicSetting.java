@@ -20,7 +20,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The table of topic settings. A new setting needs a row here and its line in docs/reference/topic-settings.md.
+ * The table of topic settings. A new setting needs only a row here; {@code tools/write-reference} adds it to the manual.
  * Messages, the registry, the clients and the command line pass settings by name, and a partition gets them all.
  *
  * @param orElse the value of a topic that does not set one

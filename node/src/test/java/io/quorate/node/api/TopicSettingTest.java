@@ -10,8 +10,6 @@ import io.quorate.node.feature.Feature;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.DisplayName;
@@ -21,8 +19,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 @DisplayName("A topic setting")
 class TopicSettingTest {
-    private static final Path PAGE = Path.of("..", "docs", "reference", "topic-settings.md");
-
     /** The feature level of each setting that was released. A release adds its settings there. */
     private static final Path RELEASED = Path.of("src/test/resources/released/topic-settings.txt");
 
@@ -34,27 +30,6 @@ class TopicSettingTest {
         Refusal refusal = assertInstanceOf(Result.Refused.class, result).refusal();
         assertEquals(Refusal.Reason.INVALID_ARGUMENT, refusal.reason());
         return refusal.message();
-    }
-
-    @Test
-    @DisplayName("is in docs/reference/topic-settings.md exactly as in the code")
-    void page() throws IOException {
-        assertEquals(
-                TopicSetting.all().values().stream()
-                        .sorted(Comparator.comparing(row -> !row.hasEffect()))
-                        .map(row -> (row.hasEffect() ? "| `%s` | %s | %s | `%s` | %d | %s |" : "| `%s` | %s |")
-                                .formatted(
-                                        row.name(),
-                                        row.type().limits(),
-                                        row.orElse(),
-                                        row.right().name().toLowerCase(Locale.ROOT),
-                                        row.feature().level(),
-                                        row.description()))
-                        .collect(Collectors.joining("\n")),
-                Files.readAllLines(PAGE).stream()
-                        .filter(line -> line.startsWith("| `"))
-                        .collect(Collectors.joining("\n")),
-                "replace the table's rows by the expected ones");
     }
 
     @Test

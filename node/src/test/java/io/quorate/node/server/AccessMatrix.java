@@ -92,7 +92,7 @@ final class AccessMatrix {
                         .issueUser("admin")));
     }
 
-    List<MethodDescriptor<?, ?>> methods() throws ReflectiveOperationException {
+    private List<MethodDescriptor<?, ?>> methods() throws ReflectiveOperationException {
         List<MethodDescriptor<?, ?>> methods = new ArrayList<>();
         ServerReflectionResponse listing = cluster.admin
                 .ask(ServerReflectionGrpc.getServerReflectionInfoMethod(), "{listServices: all}")

@@ -16,7 +16,6 @@ import io.quorate.v1.ReadResponse;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
 import io.quorate.v1.WatchClusterRequest;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,16 +67,6 @@ class AccessMatrixTest {
     @DisplayName("serves only the callers with the right, for each HTTP route:")
     Stream<DynamicTest> routes() {
         return matrix.ofRoutes();
-    }
-
-    @Test
-    @DisplayName("has each method in the table of docs/guides/security.md")
-    void documented() throws Exception {
-        String manual = Files.readString(Path.of("../docs/guides/security.md"));
-
-        matrix.methods()
-                .forEach(method -> assertTrue(
-                        manual.contains("`" + method.getBareMethodName() + "`"), method.getFullMethodName()));
     }
 
     @Test

@@ -2,14 +2,12 @@
 package io.quorate.node.server;
 
 import static org.junit.jupiter.api.Assertions.assertAll;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.StatusRuntimeException;
-import io.quorate.node.testing.Await;
 import io.quorate.v1.AppendRequest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,12 +17,8 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -34,9 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 @DisplayName("The metrics of a server")
 @Timeout(180)
 class MetricsServerTest {
-    private static final Path PAGE = Path.of("..", "docs", "reference", "metrics.md");
-    private static final Pattern ROW = Pattern.compile("\\| `(\\w+)(?:\\{[^}]*})?` \\| (\\w+) \\|.*");
-
     @TempDir
     Path root;
 
@@ -65,10 +56,6 @@ class MetricsServerTest {
             response = ask(node, "GET", "/metrics");
         }
         return response;
-    }
-
-    private String scrapeText(int node) {
-        return assertDoesNotThrow(() -> scrape(node).body());
     }
 
     /** The value of a series, written as in the text format. */
@@ -128,38 +115,6 @@ class MetricsServerTest {
                 () -> assertEquals(1, value(text, "quorate_admitted")),
                 () -> assertEquals(0, value(text, "quorate_disk_stalled")),
                 () -> assertTrue(text.contains("quorate_node_info{cluster=\"")));
-    }
-
-    @Test
-    @DisplayName("are those of docs/reference/metrics.md, name by name and type by type")
-    void documented() throws Exception {
-        cluster = new ServerCluster(root, 3).withMetrics();
-        cluster.startAll();
-        cluster.createTopic("demo", 3);
-        TreeMap<String, String> shown = new TreeMap<>();
-        for (String line : Files.readAllLines(PAGE)) {
-            Matcher row = ROW.matcher(line);
-            if (row.matches()) {
-                shown.put(row.group(1), row.group(2));
-            }
-        }
-        Await.until("a round trip", () -> scrapeText(1).contains("quorate_peer_round_trip_seconds_count{peer=\"2\"}"));
-        TreeMap<String, String> served = new TreeMap<>();
-        for (int node = 1; node <= 3; node++) {
-            scrape(node)
-                    .body()
-                    .lines()
-                    .filter(line -> line.startsWith("# TYPE "))
-                    .map(line -> line.split(" "))
-                    .forEach(words -> served.put(words[2], words[3]));
-        }
-        // This gauge exists only if the node watches its free space, and this test's nodes do not.
-        served.put("quorate_disk_free_bytes", "gauge");
-        // The page has only a choice of the library's metrics, and one of them needs Linux.
-        served.keySet().removeIf(name -> !name.startsWith("quorate_") && !shown.containsKey(name));
-        served.putIfAbsent("process_resident_memory_bytes", "gauge");
-
-        assertEquals(shown, served);
     }
 
     @Test

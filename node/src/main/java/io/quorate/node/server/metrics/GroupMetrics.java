@@ -54,6 +54,8 @@ final class GroupMetrics {
                         "Kept records that a consumer group has not committed; absent while a partition has no leader.",
                         lag),
                 Snapshots.gauge(
-                        "quorate_group_topic_lag_records", "The lag of a consumer group in one topic.", topicLag));
+                        "quorate_group_topic_lag_records",
+                        "The lag of a consumer group in one topic, for the first " + MAX_GROUP_TOPICS + " pairs.",
+                        topicLag));
     }
 }

@@ -91,7 +91,8 @@ public final class NodeMetrics implements ReplicaObserver {
         gauges = new ViewMetrics(version);
         Counter appends = Counter.builder()
                 .name("quorate_append_batches_total")
-                .help("Batches acknowledged by this node as a leader; a duplicate was in the log already.")
+                .help("Batches acknowledged by this node as a leader; a duplicate was in the log already."
+                        + " Many duplicates mean that clients time out.")
                 .labelNames("result")
                 .withoutExemplars()
                 .register(registry);
@@ -104,7 +105,8 @@ public final class NodeMetrics implements ReplicaObserver {
                 "quorate_append_seconds", "Time from an append's arrival at the leader to its acknowledgement.");
         Counter refused = Counter.builder()
                 .name("quorate_refusals_total")
-                .help("Refused client requests, by reason.")
+                .help("Refused client requests, by reason."
+                        + " NOT_LEADER is how clients find leaders; look into others that keep rising.")
                 .labelNames("reason")
                 .withoutExemplars()
                 .register(registry);
@@ -115,20 +117,28 @@ public final class NodeMetrics implements ReplicaObserver {
         readBytes = counter("quorate_read_bytes_total", "Size of batches handed to readers.");
         appliedRecords = counter(
                 "quorate_applied_records_total",
-                "Committed records that this node's replicas have applied, leaders or not.");
+                "Committed records that this node's replicas have applied, leaders or not."
+                        + " It should rise with the appends.");
         flushSeconds = histogram("quorate_flush_seconds", "Flush rounds: from the first write to the last force.");
         flushedBytes = counter("quorate_flush_bytes_total", "Size of the entries in flush rounds.");
-        flushedGroups = counter("quorate_flush_groups_total", "Logs written in flush rounds.");
-        elections = counter("quorate_elections_total", "Elections in which replicas of this node were candidates.");
+        flushedGroups = counter(
+                "quorate_flush_groups_total",
+                "Logs written in flush rounds. Divide by the number of rounds to see how many share one.");
+        elections = counter(
+                "quorate_elections_total",
+                "Elections in which replicas of this node were candidates."
+                        + " It should rise only when nodes come or go.");
         leaderships = counter("quorate_leaderships_total", "Elections that replicas of this node have won.");
         lostLeaderships = counterBy(
                 "quorate_leaderships_lost_total",
-                "Times that replicas of this node stopped leading, by cause.",
+                "Times that replicas of this node stopped leading, by cause."
+                        + " NO_QUORUM and DISK_STALLED mean trouble.",
                 "cause",
                 FollowerCause.values());
         refusedVotes = counterBy(
                 "quorate_refused_votes_total",
-                "Votes and pre-votes that replicas of this node have refused, by cause.",
+                "Votes and pre-votes that replicas of this node have refused, by cause."
+                        + " If HEARS_LEADER keeps rising, a node does not hear a leader that others hear.",
                 "cause",
                 VoteRefusal.values());
         truncations = counter(
@@ -140,31 +150,46 @@ public final class NodeMetrics implements ReplicaObserver {
                 "quorate_snapshots_installed_total",
                 "Times that a replica of this node installed a snapshot, because its leader had trimmed entries.");
         droppedMessages = counter(
-                "quorate_dropped_messages_total", "Raft messages that were invalid or came from unknown nodes.");
-        damagedFrames =
-                counter("quorate_damaged_frames_total", "Frames from other nodes that arrived with a wrong checksum.");
-        diskStalls =
-                counter("quorate_disk_stalls_total", "Times that the disk has not answered within its time limit.");
+                "quorate_dropped_messages_total",
+                "Raft messages that were invalid or came from unknown nodes."
+                        + " If it rises, releases or clusters are mixed.");
+        damagedFrames = counter(
+                "quorate_damaged_frames_total",
+                "Frames from other nodes that arrived with a wrong checksum."
+                        + " If it rises, the network changes bytes.");
+        diskStalls = counter(
+                "quorate_disk_stalls_total", "Times that the disk has not answered within disk.stall_timeout_ms.");
         quarantinedReplicas = counter(
                 "quorate_replica_quarantines_total",
-                "Times that damage was found in the log of a replica of this node.");
+                "Times that damage was found in the log of a replica of this node."
+                        + " If it rises, the disk corrupts data.");
         repairedReplicas = counter(
                 "quorate_replica_repairs_total",
-                "Times that the log of a replica of this node was repaired from its peers.");
+                "Times that the log of a replica of this node was repaired from its peers."
+                        + " It should keep up with the quarantines.");
         scrubbedBytes =
                 counter("quorate_scrubbed_bytes_total", "Stored bytes that were read again to look for damage.");
-        scrubPasses = counter("quorate_scrub_passes_total", "Times that all logs of this node were read again.");
+        scrubPasses = counter(
+                "quorate_scrub_passes_total",
+                "Times that all logs of this node were read again. It should rise in each scrub.interval_ms.");
         failedReplicas = counter("quorate_replica_failures_total", "Replicas that have failed because of disk faults.");
         commits = counter("quorate_group_commits_total", "Commits of consumer groups that this node has acknowledged.");
-        committedOffsets = counter("quorate_group_committed_offsets_total", "Offsets in those commits.");
+        committedOffsets =
+                counter("quorate_group_committed_offsets_total", "Offsets in the commits of consumer groups.");
         rebalances = counter(
                 "quorate_group_rebalances_total",
-                "Times that this node granted or revoked partitions of a consumer group.");
+                "Times that this node granted or revoked partitions of a consumer group."
+                        + " It should rise only when members come or go.");
         grantedPartitions = counter(
-                "quorate_group_granted_partitions_total", "Partitions that got a new owner in those rebalances.");
-        loopDelay = histogram("quorate_loop_delay_seconds", "How late the event loop has run a timer.");
+                "quorate_group_granted_partitions_total",
+                "Partitions that got a new owner in a rebalance, except in classic groups.");
+        loopDelay = histogram(
+                "quorate_loop_delay_seconds", "How late the event loop has run a timer, pauses of the JVM included.");
         roundTrips = histogram(
-                "quorate_peer_round_trip_seconds", "Time from a question to a peer until its answer.", "peer");
+                "quorate_peer_round_trip_seconds",
+                "Time from a question to a peer until its answer, queues included."
+                        + " It should stay far below the election timeout.",
+                "peer");
         CounterWithCallback.builder()
                 .name("quorate_trace_spans_total")
                 .help("Spans that the collector has taken, and those that were lost on the way to it.")

@@ -36,14 +36,18 @@ final class SecurityMetrics {
                                 Labels.of(
                                         "mode", mode, "tls_mode", ports.tlsMode(), "tls_provider", ports.tlsProvider()),
                                 1.0)),
-                gauge("quorate_exposed", "1 if this node listens beyond loopback without that protection.", exposed),
+                gauge(
+                        "quorate_exposed",
+                        "1 if this node listens beyond loopback and does not require tls, or a login.",
+                        exposed),
                 gauge(
                         "quorate_security_stale",
                         "1 while this node refuses clients, because its users and rights may be out of date.",
                         security.stale() ? 1 : 0),
                 gauge(
                         "quorate_security_revision",
-                        "Changes of users, rights and quotas that this node has applied.",
+                        "Changes of users, rights and quotas that this node has applied."
+                                + " All nodes should agree within a minute.",
                         security.revision()),
                 gauge("quorate_connections", "Open gRPC connections to this node.", connections),
                 counter(
@@ -52,12 +56,15 @@ final class SecurityMetrics {
                         ports.refusedConnections()),
                 counter(
                         "quorate_plain_text_uses",
-                        "gRPC connections and HTTP requests that this node has taken in plain text though it has TLS.",
+                        "gRPC connections and HTTP requests that this node has taken in plain text though it has TLS. It should stand still before you require TLS.",
                         ports.plainTextUses()),
-                counter("quorate_tls_handshakes_failed", "TLS handshakes that failed.", ports.failedHandshakes()),
+                counter(
+                        "quorate_tls_handshakes_failed",
+                        "TLS handshakes that failed. Watch it after a change of certificates.",
+                        ports.failedHandshakes()),
                 gauge(
                         "quorate_tls_certificate_expiry_timestamp_seconds",
-                        "When this node's certificate or its authority expires; 0 without TLS.",
+                        "When this node's certificate or its authority expires, since 1970; 0 without TLS.",
                         TimeUnit.MILLISECONDS.toSeconds(
                                 ports.certificateExpiresMillis().orElse(0))),
                 gauge(
@@ -66,7 +73,7 @@ final class SecurityMetrics {
                         ports.tlsTrouble().isEmpty() ? 0 : 1),
                 gauge(
                         "quorate_audit_waiting_events",
-                        "Audit events that this node has not stored yet.",
+                        "Audit events that this node has not stored yet. It should not keep growing.",
                         security.auditWaiting()),
                 counter(
                         "quorate_audit_dropped_events",

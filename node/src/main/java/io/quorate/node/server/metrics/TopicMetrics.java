@@ -132,7 +132,8 @@ final class TopicMetrics {
                         values(all, led, topic -> topic.highWatermarks)),
                 Snapshots.gauge(
                         "quorate_topic_stored_bytes",
-                        "Size of the logs of the partitions of a topic that this node leads.",
+                        "Size of the logs of the partitions of a topic that this node leads."
+                                + " The sum over all nodes is the size of one copy.",
                         values(all, led, topic -> topic.storedBytes)));
     }
 

@@ -93,7 +93,7 @@ final class ViewMetrics {
         all.add(gauge("quorate_replicas", "Replicas on this node, the registry's included, by role.", byRole));
         all.add(gauge(
                 "quorate_replicas_without_leader",
-                "Replicas on this node that know no leader of their group.",
+                "Replicas on this node that know no leader of their Raft group. It should be 0 within a minute.",
                 Map.of(Labels.EMPTY, (double) leaderless)));
     }
 
@@ -110,11 +110,11 @@ final class ViewMetrics {
         if (!entries.isEmpty()) {
             all.add(gauge(
                     "quorate_follower_lag_entries",
-                    "Entries that a follower on that node lacks; the maximum over the groups that this node leads.",
+                    "Entries that a follower on that node lacks; the maximum over the partitions that this node leads.",
                     entries));
             all.add(gauge(
                     "quorate_follower_lag_seconds",
-                    "How long a follower on that node has lagged; the maximum over the groups that this node leads.",
+                    "How long a follower on that node has lagged; the maximum over the partitions that this node leads.",
                     seconds));
         }
     }
@@ -148,7 +148,7 @@ final class ViewMetrics {
                 own.withoutLeader()));
         all.add(gauge(
                 "quorate_partitions_without_spare",
-                "Partitions that this node leads, the registry included, and that one more failure would stop.",
+                "Partitions that this node leads, the registry included, and that one more failure would stop. Those with fewer than three replicas do not count.",
                 groups(view).stream()
                         .filter(group -> lacksSpare(group, working))
                         .count()));
@@ -183,7 +183,7 @@ final class ViewMetrics {
                 Map.of(Labels.EMPTY, disk.space() == SpaceLevel.FULL ? 1.0 : 0.0)));
         all.add(gauge(
                 "quorate_disk_stalled",
-                "1 while the disk has not answered within its time limit.",
+                "1 while the disk has not answered within disk.stall_timeout_ms.",
                 Map.of(Labels.EMPTY, disk.stalled() ? 1.0 : 0.0)));
         all.add(gauge(
                 "quorate_disk_pending_seconds",

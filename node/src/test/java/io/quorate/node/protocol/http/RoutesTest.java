@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -99,25 +98,6 @@ class RoutesTest {
                 "Appends one batch of records: all of them or none.")) {
             assertTrue(description.contains(comment), comment);
         }
-    }
-
-    @Test
-    @DisplayName("is listed in docs/reference/http-api.md, with the fields of each route")
-    void documented() throws IOException {
-        List<String> shown = Files.readAllLines(Path.of("../docs/reference/http-api.md")).stream()
-                .filter(line -> line.matches("\\| `[A-Z]+ (/v1|…).*"))
-                .toList();
-
-        assertEquals(
-                Routes.ALL.stream().map(RoutesTest::row).collect(Collectors.joining("\n")), String.join("\n", shown));
-    }
-
-    private static String row(Route route) {
-        String path = route.path().replace("/v1/topics/{topic}/partitions/{partition}", "…");
-        String fields = route.input().fields().stream()
-                .map(field -> "`" + field.name() + "` ")
-                .collect(Collectors.joining());
-        return "| `" + route.method() + " " + path + "` | " + route.summary() + " | " + fields + "|";
     }
 
     @Test

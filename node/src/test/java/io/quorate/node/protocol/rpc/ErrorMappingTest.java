@@ -9,7 +9,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
 import com.google.rpc.RetryInfo;
 import io.grpc.Metadata;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import io.quorate.node.api.Refusal;
@@ -18,18 +17,13 @@ import io.quorate.v1.AppendRequest;
 import io.quorate.v1.ErrorReason;
 import io.quorate.v1.PlainRecords;
 import io.quorate.wire.RecordBatchBuilder;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -40,8 +34,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @DisplayName("A refusal on its way to a client")
 class ErrorMappingTest {
     private static final String PROTO_PREFIX = "ERROR_REASON_";
-    private static final Path DOCUMENT = Path.of("..", "docs", "reference", "errors.md");
-    private static final Pattern DOCUMENTED = Pattern.compile("(?m)^\\| `([A-Z_]+)` \\| `([A-Z_]+)` \\|");
 
     @ParameterizedTest(name = "{0}")
     @EnumSource(Reason.class)
@@ -145,24 +137,6 @@ class ErrorMappingTest {
         assertEquals(
                 contract,
                 Arrays.stream(Reason.values()).map(Reason::name).collect(Collectors.toCollection(TreeSet::new)));
-    }
-
-    @Test
-    @DisplayName("has the status code that docs/reference/errors.md lists")
-    void documentAgrees() throws IOException {
-        Set<String> documented = new TreeSet<>();
-        Matcher rows = DOCUMENTED.matcher(Files.readString(DOCUMENT));
-
-        while (rows.find()) {
-            String reason = rows.group(1);
-            assertTrue(documented.add(reason), reason + " is documented twice");
-            Status.Code expected = reason.equals("DEADLINE_EXCEEDED")
-                    ? Status.Code.DEADLINE_EXCEEDED
-                    : ErrorMapping.codeOf(Reason.valueOf(reason));
-            assertEquals(expected.name(), rows.group(2), reason);
-        }
-
-        assertEquals(contractReasons(), documented);
     }
 
     private static Set<String> contractReasons() {

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.manual.reference;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.quorate.kafka.RawClient;
+import io.quorate.live.Await;
+import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestClusterConfig;
+import io.quorate.testkit.TestNode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+
+/**
+ * What running nodes say about themselves.
+ *
+ * @param metrics the scrapes of all nodes, one after the other
+ */
+record NodeAnswers(JsonObject openApi, String metrics, ApiVersionsResponseData kafka) {
+    private static final Duration LIMIT = Duration.ofMinutes(3);
+
+    /** A node leaves out a metric while it has no value. When these have one, all others have too. */
+    private static final List<String> LATE_METRICS = List.of(
+            "quorate_peer_round_trip_seconds",
+            "quorate_follower_lag_seconds",
+            "quorate_topic_partitions_led",
+            "quorate_feature_level",
+            "quorate_disk_free_bytes");
+
+    static NodeAnswers ask() {
+        // A node looks at its free space only if it has a limit for it.
+        TestClusterConfig config = TestClusterConfig.ofNodes(3)
+                .withHttp()
+                .withSetting("disk.low_free_bytes", "1")
+                .withSetting("disk.critical_free_bytes", "1");
+        HttpClient http = HttpClient.newHttpClient();
+        try (TestCluster cluster = TestCluster.start(config)) {
+            cluster.createTopic("demo", 1);
+            String metrics = Await.value("the nodes serve " + LATE_METRICS, LIMIT, () -> Optional.of(
+                            cluster.nodes().stream()
+                                    .map(node -> get(http, node, "/metrics").orElse(""))
+                                    .collect(Collectors.joining()))
+                    .filter(text -> LATE_METRICS.stream().allMatch(name -> text.contains("# TYPE " + name + " "))));
+            String openApi = Await.value(
+                    "a node describes its routes", LIMIT, () -> get(http, cluster.node(1), "/openapi.json"));
+            try (RawClient kafka = new RawClient(cluster.node(1).kafkaAddress())) {
+                return new NodeAnswers(
+                        JsonParser.parseString(openApi).getAsJsonObject(),
+                        metrics,
+                        kafka.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class));
+            }
+        }
+    }
+
+    /** Empty if the node refuses, as a busy one may. */
+    private static Optional<String> get(HttpClient http, TestNode node, String path) {
+        HttpRequest request = HttpRequest.newBuilder(node.httpUri().resolve(path))
+                .timeout(LIMIT)
+                .build();
+        try {
+            return Optional.of(http.send(request, HttpResponse.BodyHandlers.ofString()))
+                    .filter(response -> response.statusCode() == 200)
+                    .map(HttpResponse::body);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(e);
+        }
+    }
+}
