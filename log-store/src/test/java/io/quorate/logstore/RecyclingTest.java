@@ -205,6 +205,23 @@ class RecyclingTest {
         }
     }
 
+    @ParameterizedTest(name = "blocks of {0} bytes")
+    @ValueSource(ints = {512, 4096})
+    @DisplayName("goes on through the cache in a recycled file, and takes no old byte behind its entries for damage")
+    void cacheAfterRecycling(int blockBytes) {
+        Growing direct = Growing.recycled(1, blockBytes);
+        direct.close();
+        SimulatedDisk disk = direct.disk.reopen();
+        disk.setDirectBlockBytes(0);
+        Growing cached = direct.after(disk);
+        cached.append(5);
+        cached.close();
+
+        try (Growing after = cached.after(disk.reopen())) {
+            after.checkEntries();
+        }
+    }
+
     @ParameterizedTest(name = "{0}")
     @EnumSource(
             value = CrashPolicy.class,

@@ -450,9 +450,9 @@ public final class Recovery {
                 // A header is durable before its file is named. So this is rot, which may have erased entries too.
                 note(rot(path, scan, Damage.OPEN_END, "the segment has no valid header and no entry"));
             }
-            // END, or CACHED
-            if (CacheMark.isIn(names)) {
-                actions.forgetCachedFrom(scan.end());
+            // END, CACHED, or RECYCLED: a write through the cache would leave a sector half new and half old.
+            if (CacheMark.isIn(names) || !takesChecksums && !scan.isAtEnd(reader, StaleSectors.NONE, size)) {
+                actions.forgetFrom(scan.end());
             }
             return;
         }

@@ -117,10 +117,10 @@ public final class RecoveryActions {
     }
 
     /**
-     * Plans to drop the active segment's cached bytes from {@code position} on. They are not on the disk; see
-     * {@link CacheMark}.
+     * Plans to drop the active segment's bytes from {@code position} on. They are only in the cache (see
+     * {@link CacheMark}), or are left from the file's earlier use.
      */
-    void forgetCachedFrom(long position) {
+    void forgetFrom(long position) {
         forgottenFrom = position;
     }
 
