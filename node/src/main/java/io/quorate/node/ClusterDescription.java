@@ -254,8 +254,10 @@ final class ClusterDescription {
         }
         return absences.apply(node)
                 .filter(absence -> peers.isUp(node))
-                .map(absence ->
-                        absence.trouble(node.value(), metadata.registry().onlyCopiesOn(node)))
+                .map(absence -> absence.trouble(
+                        node.value(),
+                        metadata.registry().onlyCopiesOn(node),
+                        standing(node) == ClusterView.Standing.LEAVING))
                 .orElse("");
     }
 

@@ -118,6 +118,51 @@ class HealthOfVotersTest {
         assertEquals(DEGRADED, status().getSentence());
     }
 
+    @Test
+    @DisplayName("names no topic whose deletion a node with a hung disk has not applied")
+    void deletedBesideHungDisk() {
+        cluster.topic("orders");
+        VirtualNode asked = cluster.node(1);
+        asked.hangDisk();
+        cluster.run(3_000);
+        cluster.topic("other");
+        cluster.run(3_000);
+        cluster.delete("orders").value();
+        cluster.run(3_000);
+
+        assertFalse(status().getSentence().contains("orders"), status().getSentence());
+        assertFalse(sentenceOfViews().contains("orders"), sentenceOfViews());
+    }
+
+    @Test
+    @DisplayName("does not count on a voter that is being removed, and runs on an empty disk")
+    void leavingWithoutDisk() {
+        cluster.join(4);
+        cluster.create("orders", 4, 3, 0).value();
+        VirtualNode lost = cluster.all().stream()
+                .filter(node -> node.id().value() > 1 && node != cluster.metadataLeader())
+                .findFirst()
+                .orElseThrow();
+        cluster.run(3_000);
+        lost.crash();
+        lost.loseDisk();
+        lost.start();
+        cluster.run(3_000);
+        cluster.network()
+                .drop((from, message) -> message instanceof PeerMessage.ForGroup raft && raft.groupId() != 0);
+
+        cluster.change(new ClusterChange.RemoveNode(lost.id().value())).value();
+        cluster.run(100);
+
+        // A node that is not admitted makes no report for its peers.
+        Map<Integer, DescribeClusterResponse> reported = views();
+        reported.remove(lost.id().value());
+        ClusterSnapshot.GroupView registry =
+                ClusterSnapshot.of(reported.values(), Set.of(lost.id().value())).metadata();
+        assertEquals(4, registry.replicas().size());
+        assertFalse(registry.live().contains(lost.id().value()), sentenceOfViews());
+    }
+
     private void withhold(TopicPartition partition, VirtualNode follower) {
         long groupId =
                 VirtualCluster.marks(cluster.leader(partition), partition).groupId();

@@ -18,8 +18,12 @@ public enum Absence {
      * Returns a message with the problem and its cure; empty if the node's state in the cluster already explains it.
      *
      * @param onlyCopies the partitions that have no replica on another node
+     * @param isLeaving whether the node is being removed. That state does not show that its disk is lost
      */
-    public String trouble(int node, List<String> onlyCopies) {
+    public String trouble(int node, List<String> onlyCopies, boolean isLeaving) {
+        if (this == EMPTY_DISK && isLeaving && onlyCopies.isEmpty()) {
+            return "node " + node + " has lost its disk, and its replicas are missing until its removal has replaced them";
+        }
         String anew = DirectoryAdvice.startAnew(node, DirectoryAdvice.ITS_DIRECTORY);
         String atStake = DirectoryAdvice.onlyCopies(node, onlyCopies);
         return switch (this) {

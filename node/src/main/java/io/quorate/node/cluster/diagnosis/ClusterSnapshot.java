@@ -229,9 +229,9 @@ public record ClusterSnapshot(
                         && group.replicas().stream().filter(own::contains).allMatch(group.live()::contains));
     }
 
-    /** @param answers at least one, of different nodes */
+    /** @param answers at least one, of different nodes; each has all topics of its node, or says that it leaves them out */
     public static ClusterSnapshot of(Collection<DescribeClusterResponse> answers) {
-        return of(answers, Set.of());
+        return of(DeletedTopics.without(answers), Set.of());
     }
 
     /** @param unasked nodes that cannot answer although they run; they are up if a peer hears them */
@@ -289,6 +289,9 @@ public record ClusterSnapshot(
         private final Map<Integer, State> states = new TreeMap<>();
         private final Set<Integer> lost = new TreeSet<>();
 
+        /** Their standing does not say that they are not admitted. */
+        private final Set<Integer> leavingInTrouble = new TreeSet<>();
+
         private final Set<Integer> unasked;
 
         /** The replicas that the nodes report, by group id. */
@@ -315,6 +318,10 @@ public record ClusterSnapshot(
                         .filter(node -> node.getStanding() == NodeStanding.NODE_STANDING_LOST)
                         .filter(node -> node.getState() == NodeState.NODE_STATE_UP)
                         .forEach(node -> lost.add(node.getNodeId()));
+                answer.getNodesList().stream()
+                        .filter(node -> node.getStanding() == NodeStanding.NODE_STANDING_LEAVING)
+                        .filter(node -> !node.getTrouble().isEmpty())
+                        .forEach(node -> leavingInTrouble.add(node.getNodeId()));
             }
         }
 
@@ -569,6 +576,7 @@ public record ClusterSnapshot(
             Predicate<Integer> takesPart =
                     node -> states.getOrDefault(node, State.DOWN).isHeard()
                             && !lost.contains(node)
+                            && !leavingInTrouble.contains(node)
                             && !failures.containsKey(node)
                             && !quarantined.containsKey(node);
             List<Integer> live = replicas.stream().filter(takesPart).toList();

@@ -4,6 +4,7 @@ package io.quorate.node.cluster.inspection;
 import io.quorate.internal.v1.NodeReport;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.DeletedTopics;
 import io.quorate.v1.Coverage;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Node;
@@ -62,6 +63,15 @@ record Round(
                 .setView(first.getView().toBuilder()
                         .addAllTopics(topics.getView().getTopicsList()))
                 .build()));
+        List<DescribeClusterResponse> listed = second.reports.keySet().stream()
+                .filter(node -> second.admitted && !second.silent.contains(node))
+                .flatMap(node -> Stream.ofNullable(merged.get(node)))
+                .map(NodeReport::getView)
+                .toList();
+        DeletedTopics.without(listed)
+                .forEach(view -> merged.computeIfPresent(
+                        view.getNodeId(),
+                        (same, report) -> report.toBuilder().setView(view).build()));
         SortedMap<Integer, Refusal> tooLarge = new TreeMap<>(oversized);
         tooLarge.putAll(second.oversized);
         // A node that has withdrawn in between still answers itself, but without topics.
