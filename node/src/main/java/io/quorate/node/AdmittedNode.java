@@ -26,6 +26,7 @@ import io.quorate.node.cluster.leaders.Leaders;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.Peers;
+import io.quorate.node.cluster.recovery.FirstLeaders;
 import io.quorate.node.cluster.recovery.MissingLogs;
 import io.quorate.node.cluster.report.CaughtUpCheck;
 import io.quorate.node.cluster.report.Sources;
@@ -123,6 +124,7 @@ final class AdmittedNode {
     private final Questions questions;
     private final ConsumerGroups groups;
     private final MissingLogs missingLogs;
+    private final FirstLeaders firstLeaders;
     private final RequestRouter router;
     private final SecurityDuties duties;
     private final Sources sources;
@@ -296,6 +298,8 @@ final class AdmittedNode {
                 questions,
                 new KnownBreaks(loop, time, questions, leaders, peers, life));
         missingLogs = new MissingLogs(life, replicas, warnings);
+        replicas.campaigns().holdBelow(life.get().groupId());
+        firstLeaders = new FirstLeaders(self, replicas.campaigns(), this::registry, questions, peers);
         balancer = new LeaderBalancer(
                 self,
                 loop,
@@ -634,6 +638,9 @@ final class AdmittedNode {
     // ---- moves
 
     private void advanceMoves() {
+        if (earlier.isRegistryCurrent()) {
+            firstLeaders.compare();
+        }
         if (!registry().movingGroups().isEmpty()) {
             replicas.driveMembers((groupId, placement) -> {
                 gossip.settled(groupId, placement);

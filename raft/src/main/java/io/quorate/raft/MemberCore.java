@@ -439,7 +439,7 @@ final class MemberCore {
      * known to be committed: if the others do not have that change, only this member's log may be complete enough to
      * win (thesis §4.2.2). Its own vote does not count then.
      */
-    private boolean canCampaign() {
+    boolean canCampaign() {
         long changedAt = memberships.currentIndex();
         return membership().isVoter(self)
                 || changedAt > log.commitIndex()

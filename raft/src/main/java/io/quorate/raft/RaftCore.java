@@ -226,10 +226,20 @@ public final class RaftCore {
     /**
      * Keeps this member from campaigning, even as an only voter, until its log has an entry of this term or a later one.
      * This is for a member that copies its log anew: it passes through memberships that the group has long left. Call
-     * it before the first tick.
+     * it before the first tick, or with 0 to end the wait.
      */
     public void campaignOnlyWithEntryOf(long term) {
         core.campaignOnlyWithEntryOf(term);
+    }
+
+    /** Whether the log lacks the entry that {@link #campaignOnlyWithEntryOf} has asked for. */
+    public boolean awaitsEntry() {
+        return core.awaitsEntry();
+    }
+
+    /** Whether the membership lets this member campaign: it is a voter, or was one before an uncommitted change. */
+    public boolean canCampaign() {
+        return core.canCampaign();
     }
 
     /**

@@ -66,4 +66,9 @@ public final class Breaks {
     public static boolean lieBetween(long olderGeneration, long newerGeneration) {
         return newerGeneration - olderGeneration >= JUMP / 2;
     }
+
+    /** The lowest generation that no break separates from this one. */
+    public static long firstNotBefore(long generation) {
+        return generation - JUMP / 2 + 1;
+    }
 }

@@ -120,7 +120,10 @@ public enum Feature {
      * A coordinator asks the leader of a partition for its breaks, and moves the offsets of groups back. It asks each
      * node whose release knows this feature, before it is on: after a recovery, the nodes that are gone hold the level.
      */
-    BREAKS_FOR_GROUPS(3);
+    BREAKS_FOR_GROUPS(3),
+
+    /** After a break, the nodes of a partition compare their copies before an election. They too ask before it is on. */
+    RESTORED_COPIES(3);
 
     /** The highest level that this release knows. A release that reports no level knows level 0. */
     public static final int HIGHEST_LEVEL =

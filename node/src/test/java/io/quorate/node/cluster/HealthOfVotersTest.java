@@ -148,8 +148,7 @@ class HealthOfVotersTest {
         lost.loseDisk();
         lost.start();
         cluster.run(3_000);
-        cluster.network()
-                .drop((from, message) -> message instanceof PeerMessage.ForGroup raft && raft.groupId() != 0);
+        cluster.network().drop((from, message) -> message instanceof PeerMessage.ForGroup raft && raft.groupId() != 0);
 
         cluster.change(new ClusterChange.RemoveNode(lost.id().value())).value();
         cluster.run(100);

@@ -22,7 +22,8 @@ public enum Absence {
      */
     public String trouble(int node, List<String> onlyCopies, boolean isLeaving) {
         if (this == EMPTY_DISK && isLeaving && onlyCopies.isEmpty()) {
-            return "node " + node + " has lost its disk, and its replicas are missing until its removal has replaced them";
+            return "node " + node
+                    + " has lost its disk, and its replicas are missing until its removal has replaced them";
         }
         String anew = DirectoryAdvice.startAnew(node, DirectoryAdvice.ITS_DIRECTORY);
         String atStake = DirectoryAdvice.onlyCopies(node, onlyCopies);

@@ -83,13 +83,8 @@ public final class ContradictedLogs {
 
     /** Keeps the core of a log that is copied anew from campaigning too early. Does not block. */
     public RaftCore restrain(long groupId, RaftCore core) {
-        find(groupId).ifPresent(mark -> core.campaignOnlyWithEntryOf(firstTermSinceBreak(mark)));
+        find(groupId).ifPresent(mark -> core.campaignOnlyWithEntryOf(Breaks.firstNotBefore(mark.term())));
         return core;
-    }
-
-    /** The lowest term that no break separates from the mark; see {@link Breaks#lieBetween}. */
-    private static long firstTermSinceBreak(Mark mark) {
-        return mark.term() - Breaks.JUMP / 2 + 1;
     }
 
     Optional<Mark> find(long groupId) {
@@ -103,7 +98,7 @@ public final class ContradictedLogs {
     /** Forgets a log that has reached the break. */
     void onOpened(long groupId, EntryId last) {
         if (find(groupId)
-                .filter(mark -> last.term() >= firstTermSinceBreak(mark))
+                .filter(mark -> last.term() >= Breaks.firstNotBefore(mark.term()))
                 .isPresent()) {
             forget(groupId);
         }

@@ -120,6 +120,10 @@ public final class GroupDirectories {
         lowestTerm = term;
     }
 
+    long lowestTerm() {
+        return lowestTerm;
+    }
+
     /** Closes the files of the logs that were not used since the last call. */
     void closeUnusedFiles() {
         openLogs.closeUnused();

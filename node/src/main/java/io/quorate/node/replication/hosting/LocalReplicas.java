@@ -85,6 +85,7 @@ public final class LocalReplicas {
     private final Map<Long, ReplicaSlot> slots = new LinkedHashMap<>();
 
     private final UnclaimedLogs unclaimed;
+    private final HeldCampaigns campaigns;
 
     /** The replicas that the current round of housekeeping has not reached yet. */
     private final ArrayDeque<ReplicaSlot> awaitingHousekeeping = new ArrayDeque<>();
@@ -110,6 +111,7 @@ public final class LocalReplicas {
         this.filesExecutor = filesExecutor;
         this.queues = new DirectoryQueues(filesExecutor);
         this.prng = prng;
+        this.campaigns = new HeldCampaigns(directories, this::replica);
         this.unclaimed = new UnclaimedLogs(
                 context.self(),
                 context.loop(),
@@ -264,7 +266,7 @@ public final class LocalReplicas {
                     recovered.membershipHistory(slot.wanted.founders()),
                     recovered.store().recovered(),
                     prng.split());
-            return directories.contradicted().restrain(name.groupId(), core);
+            return campaigns.restrain(name.groupId(), core);
         };
         return switch (InternalTopic.replicaOf(name.topic())) {
             case PARTITION ->
@@ -543,6 +545,10 @@ public final class LocalReplicas {
         for (ReplicaSlot slot : slots.values()) {
             slot.replica().ifPresent(hosted -> hosted.replica().disconnected(peer));
         }
+    }
+
+    public HeldCampaigns campaigns() {
+        return campaigns;
     }
 
     /** Counts the replicas, including those that are not open yet. */

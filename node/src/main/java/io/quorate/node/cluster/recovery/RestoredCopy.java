@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.recovery;
+
+import com.google.protobuf.ByteString;
+import io.quorate.internal.v1.ReplicaCopy;
+import io.quorate.node.cluster.metadata.TopicState.PartitionState;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.raft.Membership;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.Payload;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One replica of a partition after a restore, as its node describes it to the others.
+ *
+ * @param canCampaign whether its membership lets it campaign
+ * @param isHeld whether it still waits for {@link FirstLeaders}
+ */
+record RestoredCopy(NodeId member, EntryId last, Membership membership, boolean canCampaign, boolean isHeld) {
+    /**
+     * Whether this copy could win an election, and no rival comes before it.
+     *
+     * @param others by member: the other copies, as far as they are known
+     */
+    boolean mayCampaign(Map<NodeId, RestoredCopy> others, PartitionState partition) {
+        return canCampaign
+                && membership.hasQuorum(voter -> voter.equals(member) || getsVoteOf(others.get(voter)))
+                && others.values().stream()
+                        .noneMatch(other -> other.isRivalOf(this)
+                                && other.comesBefore(this, partition)
+                                && other.mightWin(this, others, partition));
+    }
+
+    private boolean getsVoteOf(@Nullable RestoredCopy voter) {
+        return voter != null && last.isAtLeastAsUpToDateAs(voter.last);
+    }
+
+    /** Raft itself decides between two copies that need a majority of the same voters. */
+    private boolean isRivalOf(RestoredCopy other) {
+        return Collections.disjoint(membership.electorates(), other.membership.electorates());
+    }
+
+    /** The newer log comes first, unless the registry is from before its members, and could never manage them. */
+    private boolean comesBefore(RestoredCopy other, PartitionState partition) {
+        if (!isHeld) {
+            return true;
+        }
+        boolean isKnown = membership.version() <= partition.placement();
+        boolean isOtherKnown = other.membership.version() <= partition.placement();
+        return isKnown == isOtherKnown ? last.isAtLeastAsUpToDateAs(other.last) : isKnown;
+    }
+
+    /** A voter that has not told of its copy may still start, with any log. */
+    private boolean mightWin(RestoredCopy own, Map<NodeId, RestoredCopy> others, PartitionState partition) {
+        return canCampaign
+                && membership.hasQuorum(voter -> {
+                    RestoredCopy copy = voter.equals(own.member) ? own : others.get(voter);
+                    return copy == null ? runs(voter, partition) : getsVoteOf(copy);
+                });
+    }
+
+    /** Whether the registry lets the node of this member run it. */
+    static boolean runs(NodeId member, PartitionState partition) {
+        return partition.memberOn(MemberId.node(member)).equals(Optional.of(member));
+    }
+
+    ReplicaCopy encode(long groupId) {
+        return ReplicaCopy.newBuilder()
+                .setGroupId(groupId)
+                .setTenure(MemberId.tenure(member))
+                .setLastTerm(last.term())
+                .setLastIndex(last.index())
+                .setMembership(ByteString.copyFrom(membership.encode().asReadOnlyBuffer()))
+                .setCanCampaign(canCampaign)
+                .setHeld(isHeld)
+                .build();
+    }
+
+    /** Empty if the message is malformed. */
+    static Optional<RestoredCopy> decode(NodeId node, ReplicaCopy copy) {
+        if (copy.getLastTerm() < 0
+                || copy.getLastIndex() < 0
+                || Integer.compareUnsigned(copy.getTenure(), MemberId.MAX_TENURE) > 0) {
+            return Optional.empty();
+        }
+        return Membership.decode(Payload.wrap(copy.getMembership().toByteArray()))
+                .map(membership -> new RestoredCopy(
+                        MemberId.of(node, copy.getTenure()),
+                        new EntryId(copy.getLastTerm(), copy.getLastIndex()),
+                        membership,
+                        copy.getCanCampaign(),
+                        copy.getHeld()));
+    }
+}

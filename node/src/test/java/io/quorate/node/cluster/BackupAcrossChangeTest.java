@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.raft.log.Payload;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@DisplayName("A partition whose voters have changed between the copies of a backup")
+class BackupAcrossChangeTest {
+    private static final TopicPartition T0 = new TopicPartition("t", 0);
+    private static final Payload EARLY = VirtualCluster.plain("early");
+
+    private final VirtualCluster cluster = VirtualCluster.started(3);
+    private final VirtualRecovery operator = new VirtualRecovery(cluster);
+    private final Map<Integer, SimulatedDisk> copies = new TreeMap<>();
+
+    @ParameterizedTest(name = "the only voter starts first: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("has one leader after the restore, although two copies name three voters and the third names one")
+    void fewerReplicas(boolean isOnlyVoterFirst) {
+        create(3);
+        VirtualNode staying = cluster.node(replicas().get(0));
+        othersThan(staying).forEach(this::backUp);
+        setReplicas(1);
+        assertEquals(List.of(staying.id().value()), replicas());
+        backUp(staying);
+
+        restore(staying, isOnlyVoterFirst);
+
+        assertOneHistory();
+    }
+
+    @ParameterizedTest(name = "the only voter starts first: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("has one leader after the restore, although one copy names one voter and the others name three")
+    void moreReplicas(boolean isOnlyVoterFirst) {
+        create(1);
+        VirtualNode first = cluster.leader(T0);
+        backUp(first);
+        setReplicas(3);
+        othersThan(first).forEach(this::backUp);
+
+        restore(first, isOnlyVoterFirst);
+
+        assertOneHistory();
+    }
+
+    private void create(int replicas) {
+        cluster.create("t", 1, replicas, 0).value();
+        cluster.append(T0, EARLY);
+    }
+
+    private void setReplicas(int replicas) {
+        cluster.alter("t", TopicSettings.Change.NONE, 0, replicas).value();
+        cluster.run(5_000);
+    }
+
+    private List<Integer> replicas() {
+        return cluster.metadataLeader()
+                .api()
+                .view()
+                .topics()
+                .get(0)
+                .partitions()
+                .get(0)
+                .replicas();
+    }
+
+    private List<VirtualNode> othersThan(VirtualNode one) {
+        return cluster.all().stream().filter(node -> node != one).toList();
+    }
+
+    private void backUp(VirtualNode node) {
+        cluster.run(1_000);
+        operator.stopCleanly(node);
+        copies.put(node.id().value(), node.backup());
+        node.start();
+        cluster.awaitReady();
+    }
+
+    private void restore(VirtualNode onlyVoter, boolean isOnlyVoterFirst) {
+        cluster.all().forEach(VirtualNode::kill);
+        for (VirtualNode node : cluster.all()) {
+            node.restore(copies.get(node.id().value()));
+            node.adopt();
+        }
+        (isOnlyVoterFirst ? List.of(onlyVoter) : othersThan(onlyVoter)).forEach(VirtualNode::start);
+        runWithOneLeader();
+        cluster.all().stream().filter(node -> !node.isUp()).forEach(VirtualNode::start);
+        runWithOneLeader();
+    }
+
+    private void runWithOneLeader() {
+        for (int millis = 0; millis < 5_000; millis++) {
+            cluster.run(1);
+            List<ClusterView.GroupView> leaders = copiesOfPartition().stream()
+                    .filter(group -> group.role() == ClusterView.ReplicaRole.LEADER)
+                    .toList();
+            assertTrue(
+                    leaders.stream()
+                                    .map(ClusterView.GroupView::voters)
+                                    .distinct()
+                                    .count()
+                            <= 1,
+                    leaders::toString);
+        }
+    }
+
+    private List<ClusterView.GroupView> copiesOfPartition() {
+        return cluster.running().stream()
+                .flatMap(node -> node.api().view().localGroups().stream())
+                .filter(group -> group.topic().equals("t"))
+                .toList();
+    }
+
+    private void assertOneHistory() {
+        Payload after = VirtualCluster.plain("after");
+        cluster.append(T0, after);
+        assertEquals(
+                List.of(EARLY, after),
+                cluster.read(cluster.leader(T0), T0, VirtualCluster.from(0)).batches());
+        cluster.await("all replicas to have both records", () -> copiesOfPartition().stream()
+                .allMatch(group -> group.highWatermark() == 2 && group.failure().isEmpty()));
+    }
+}
