@@ -48,7 +48,7 @@ class FlippedBitsTest {
         VirtualNode victim = cluster.node(3);
         List<LogEntry> all = read(cluster.leader(orders));
         assertEquals(BATCHES, all.size());
-        Prng bits = new Prng(7);
+        Prng bits = new Prng(ClusterSeed.of(100));
         for (int flip = 0; flip < FLIPS; flip++) {
             awaitCaughtUp(victim);
             victim.kill();

@@ -28,11 +28,11 @@ class RandomFaultsTest {
     private static final int BATCHES = 150;
     private static final int PIPELINED = 4;
 
-    @ParameterizedTest(name = "seed {0}")
+    @ParameterizedTest(name = "run {0}")
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
     @DisplayName("every batch is in the log once, in order, at the acknowledged offset")
-    void exactlyOnce(long seed) {
-        Prng random = new Prng(seed);
+    void exactlyOnce(long run) {
+        Prng random = new Prng(ClusterSeed.of(100 + run));
         VirtualCluster cluster = VirtualCluster.started(3);
         TopicPartition orders = cluster.topic("orders");
         List<Payload> batches = new ArrayList<>();

@@ -125,11 +125,11 @@ class RevocationTest {
         assertAlways(cluster, 2_000, "the user stays out", () -> !serves(node, "ada"));
     }
 
-    @ParameterizedTest(name = "seed {0}")
+    @ParameterizedTest(name = "run {0}")
     @ValueSource(longs = {1, 2, 3})
     @DisplayName("is served nowhere five seconds later, whichever nodes crash or are cut off")
-    void randomFaults(long seed) {
-        Prng prng = new Prng(seed);
+    void randomFaults(long run) {
+        Prng prng = new Prng(ClusterSeed.of(100 + run));
         for (int round = 0; round < 4; round++) {
             String user = "user-" + round;
             change(cluster, administrator(user)).value();

@@ -92,7 +92,7 @@ final class VirtualCluster {
             addresses.put(new NodeId(id), "peer-" + id + ":75");
         }
         for (NodeId id : addresses.keySet()) {
-            nodes.put(id, new VirtualNode(settings(id, addresses, false), time, network, 1000 + id.value()));
+            nodes.put(id, new VirtualNode(settings(id, addresses, false), time, network, ClusterSeed.of(id.value())));
         }
     }
 
@@ -125,7 +125,7 @@ final class VirtualCluster {
         NodeId id = new NodeId(number);
         SortedMap<NodeId, String> all = new TreeMap<>(addresses);
         all.put(id, "peer-" + number + ":75");
-        nodes.put(id, new VirtualNode(settings(id, all, true).withZone(zone), time, network, 1000 + number));
+        nodes.put(id, new VirtualNode(settings(id, all, true).withZone(zone), time, network, ClusterSeed.of(number)));
         return nodes.get(id);
     }
 
