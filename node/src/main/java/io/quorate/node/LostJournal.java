@@ -20,9 +20,12 @@ import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -221,8 +224,21 @@ public final class LostJournal {
             long term = log.hardState().term();
             highestTerm = Math.max(highestTerm, term);
             if (!isDryRun && hasPeers()) {
-                log.putHardState(new HardState(Breaks.after(term, nowMillis), Optional.empty()));
+                long generation = Breaks.after(term, nowMillis);
+                log.putHardState(new HardState(generation, Optional.empty()));
+                if (hasNoEntry(log)) {
+                    // A readmitted node never goes on with an empty log, since that may stand in for a lost one.
+                    log.append(List.of(
+                            new LogEntry(new EntryId(generation, 1), EntryType.NO_OP, 0, 0, nowMillis, Payload.EMPTY)));
+                    log.force();
+                }
             }
+        }
+
+        private boolean hasNoEntry(LogStore log) {
+            return log.damage().isEmpty()
+                    && log.recovered().terms().lastIndex() == 0
+                    && log.read(1, 1, 0).isEmpty();
         }
 
         /** Covers the logs and the topics of which nothing is left too. */

@@ -17,6 +17,7 @@ import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.LostJournal;
 import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
@@ -259,6 +260,34 @@ class LostJournalTest {
         long kept = VirtualCluster.marks(cluster.leader(A), A).highWatermark();
         ReusedOffsetsTest.assertToldApart(cluster, A, lost);
         assertEquals(kept, group.committed(A), "a group that has read the lost records goes back");
+    }
+
+    @Test
+    @DisplayName("the only replica of a partition goes on after its readmission, although no entry of its log is left")
+    void nothingLeft() {
+        VirtualCluster cluster = VirtualCluster.started(3);
+        ClusterView.PartitionView placed =
+                cluster.create("a", 1, 1, 0).value().partitions().get(0);
+        VirtualNode node = cluster.node(placed.replicas().get(0));
+        Path segment = ROOT.resolve("groups/" + placed.groupId() + "/00000000000000000001.log");
+        cluster.await("the log is open", () -> VirtualCluster.localTail(node, A) instanceof Result.Ok);
+        byte[] empty = node.disk().contents(segment);
+        cluster.topic("b");
+        VirtualCluster.Append lost = fill(cluster, A, B).get(0);
+        node.kill();
+        // The entry of the election goes to the journal too if another log is flushed with it.
+        node.disk().plant(segment, empty);
+        for (Path file : List.of(ROOT.resolve("journal/0"), ROOT.resolve("journal/1"))) {
+            rot(node.disk(), file, 0, node.disk().contents(file).length);
+        }
+
+        acceptLoss(node);
+        node.start();
+        cluster.run(3_000);
+        cluster.change(new ClusterChange.ReadmitNode(node.id().value())).value();
+
+        assertEquals(0, VirtualCluster.marks(cluster.leader(A), A).highWatermark());
+        ReusedOffsetsTest.assertToldApart(cluster, A, lost);
     }
 
     private static List<String> acceptLoss(Disk disk) {
