@@ -6,12 +6,7 @@ import static io.quorate.node.cluster.VirtualCluster.plain;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.logstore.Journal;
-import io.quorate.logstore.LogStore;
-import io.quorate.logstore.StoreIdentity;
-import io.quorate.logstore.WriteBuffer;
 import io.quorate.logstore.sim.SimulatedDisk;
-import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.GenerationEnd;
 import io.quorate.node.api.Marks;
@@ -23,12 +18,10 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.VirtualCluster.Answer;
 import io.quorate.node.cluster.VirtualCluster.Append;
 import io.quorate.node.cluster.VirtualCluster.Collected;
-import io.quorate.raft.log.HardState;
 import io.quorate.wire.session.SessionToken;
 import io.quorate.wire.session.SessionToken.Seen;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -43,7 +36,6 @@ class ChangedHistoryTest {
     private final VirtualCluster cluster = VirtualCluster.started(3);
     private final TopicPartition orders = cluster.topic("orders");
     private final long groupId = marks(cluster.leader(orders), orders).groupId();
-    private long jump = Breaks.JUMP;
 
     /** Returns the place of a reader that has seen these records. */
     private Offset append(int count, String text) {
@@ -69,17 +61,6 @@ class ChangedHistoryTest {
         for (VirtualNode node : cluster.all()) {
             node.restore(backup.get(node.id().value() - 1).snapshot(1));
             node.adopt();
-            raiseGeneration(node);
-        }
-    }
-
-    private void raiseGeneration(VirtualNode node) {
-        StoreIdentity identity = new StoreIdentity("test", node.id().value(), groupId);
-        try (Journal journal = Journal.open(
-                        node.disk(), Path.of("/data"), VirtualCluster.LOG_STORE, Runnable::run, new WriteBuffer(4096));
-                LogStore log = journal.openLog(node.disk(), identity, VirtualCluster.LOG_STORE, Runnable::run)) {
-            log.putHardState(new HardState(log.recovered().hardState().term() + jump, Optional.empty()));
-            log.force();
         }
     }
 
@@ -271,7 +252,8 @@ class ChangedHistoryTest {
         List<SimulatedDisk> backup = backUp();
         restore(backup);
         Offset lost = append(2, "lost");
-        jump += 60;
+        // A break takes its generation from the clock.
+        cluster.pauseAll(60_000);
         restore(backup);
         append(5, "new");
 

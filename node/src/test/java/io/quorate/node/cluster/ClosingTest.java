@@ -46,6 +46,7 @@ class ClosingTest {
         cluster.all().forEach(node -> start(node, setup));
         cluster.awaitReady();
         cluster.topic("orders");
+        cluster.awaitRegistered();
     }
 
     @Test
@@ -122,6 +123,7 @@ class ClosingTest {
                 .speak((from, to, message) -> message instanceof PeerMessage.Status status && from.value() == 3
                         ? FeatureLevelTest.asTheFirstRelease(status)
                         : message);
+        cluster.network().keepFromLeadingRegistry(cluster.node(3).id());
         startOpen(SecuritySetup.NONE);
         VirtualNode withFile = cluster.node(cluster.metadataLeader() == cluster.node(1) ? 2 : 1);
         withFile.kill();
@@ -155,7 +157,8 @@ class ClosingTest {
         AccessChange close = new AccessChange.Once("a request", new AccessChange.SetMode(SecurityMode.ON, "root"));
         assertTrue(change(cluster, close).refusal().message().contains("has not stored the users"));
         assertAlways(cluster, 6_000, "without users no node needs a majority", () -> allServe(""));
-        assertTrue(change(cluster, close).refusal().message().contains("is not in contact"));
+        String refusal = change(cluster, close).refusal().message();
+        assertTrue(refusal.contains("is not in contact"), refusal);
 
         cluster.network().heal(absent.id());
         cluster.run(2_000);

@@ -75,8 +75,8 @@ public final class ClusterSeed
         }
         String test = context.getRequiredTestClass().getName()
                 + context.getTestMethod().map(Method::getName).map("#"::concat).orElse("");
-        String command = "mvn -q -pl node -am test -Dsurefire.failIfNoSpecifiedTests=false -D" + PROPERTY + "=" + value()
-                + " '-Dtest=" + test + "'";
+        String command = "mvn -q -pl node -am test -Dsurefire.failIfNoSpecifiedTests=false -D" + PROPERTY + "="
+                + value() + " '-Dtest=" + test + "'";
         return new AssertionError("with seed " + value() + "; to repeat it: " + command + "\n" + failure, failure);
     }
 }

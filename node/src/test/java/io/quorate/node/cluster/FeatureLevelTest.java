@@ -131,6 +131,7 @@ class FeatureLevelTest {
     void signsOfLife() {
         old.add(3);
         VirtualCluster cluster = withOldNodes(new VirtualCluster(3, VirtualCluster.RAFT.quiescingAfter(10)));
+        cluster.network().keepFromLeadingRegistry(cluster.node(3).id());
         Set<Integer> senders = new TreeSet<>();
         cluster.network().tap((from, message) -> {
             if (message instanceof PeerMessage.SignOfLife) {

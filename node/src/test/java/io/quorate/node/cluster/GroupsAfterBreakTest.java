@@ -401,6 +401,7 @@ class GroupsAfterBreakTest {
                     ? GroupOffsetsTest.atLevelOne(status)
                     : message;
         });
+        mixed.network().keepFromLeadingRegistry(mixed.node(3).id());
         mixed.all().forEach(VirtualNode::start);
         mixed.awaitReady();
         mixed.create("orders", 1, 1, 0).value();

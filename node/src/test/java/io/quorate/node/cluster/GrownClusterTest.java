@@ -54,7 +54,10 @@ class GrownClusterTest {
     }
 
     private List<String> warnings(int node) {
-        return cluster.node(node).api().view().warnings();
+        // The seed decides which disks have direct I/O, and the others have a warning of their own.
+        return cluster.node(node).api().view().warnings().stream()
+                .filter(warning -> !warning.contains("no direct I/O"))
+                .toList();
     }
 
     /** Node 1 loses its disk, founds a second cluster out of reach of the others, and then meets them. */
@@ -243,8 +246,6 @@ class GrownClusterTest {
 
         cluster.node(1).kill();
         cluster.configure(1, 3, false);
-        // A disk without direct I/O has a warning of its own.
-        cluster.node(1).disk().setDirectBlockBytes(4096);
         cluster.node(1).start();
         cluster.awaitReady();
         cluster.run(2_000);

@@ -26,7 +26,7 @@ class NewerReleaseTest {
     private final VirtualCluster cluster = VirtualCluster.started(3);
     private final TopicPartition known = cluster.topic("known");
     private final TopicPartition changed = cluster.topic("changed");
-    private final VirtualNode older = cluster.follower(changed);
+    private final VirtualNode older = cluster.bystander(changed);
 
     private ClusterView.GroupView group(TopicPartition partition) {
         return older.api().view().localGroups().stream()

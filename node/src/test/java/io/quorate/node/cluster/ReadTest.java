@@ -366,15 +366,24 @@ class ReadTest {
     @EnumSource(ReadConsistency.class)
     @DisplayName("a look-up by time is refused after a transient read error, and its retry succeeds")
     void disturbedLookUp(ReadConsistency consistency) {
-        cluster.append(orders, plain("a"));
+        appendToSegments();
         VirtualNode leader = cluster.leader(orders);
 
         Result<FoundOffset> answer = findWithReadErrors(leader, consistency);
 
         assertEquals(Reason.CORRUPT_REPLICA, refusalOf(answer).reason());
         assertEquals(0, find(leader, 0, consistency).offset());
-        assertEquals(1, cluster.append(orders, plain("b")).baseOffset);
+        assertEquals(2, cluster.append(orders, plain("b")).baseOffset);
         assertEquals(leader, cluster.leader(orders));
+    }
+
+    /** Records in the journal are read from memory. A log bypasses it when it has the disk to itself twice in a row. */
+    private void appendToSegments() {
+        cluster.run(1_000);
+        for (int record = 0; record < 2; record++) {
+            cluster.append(orders, plain("a"));
+            cluster.run(100);
+        }
     }
 
     private Result<FoundOffset> findWithReadErrors(VirtualNode node, ReadConsistency consistency) {
@@ -394,7 +403,7 @@ class ReadTest {
     @CsvSource({"11,false", "0,true"})
     @DisplayName("frequent transient read errors fail a replica, but occasional ones do not")
     void disturbances(int secondsApart, boolean fails) {
-        cluster.append(orders, plain("a"));
+        appendToSegments();
         VirtualNode node = cluster.follower(orders);
 
         for (int i = 0; i < 9; i++) {

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.logstore.Journal;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.WriteBuffer;
@@ -55,6 +56,7 @@ class RepairTest {
     /** The position of the first frame in a segment. */
     private static final int FIRST_FRAME = 4096;
 
+    private static final int BLOCK = 4096;
     private static final int BATCHES = 20;
 
     /** A position in the payload of the second record, if the log starts with a no-op and small batches. */
@@ -237,7 +239,7 @@ class RepairTest {
         orders = new TopicPartition("wide", 0);
         fill();
         VirtualNode leader = cluster.leader(orders);
-        cluster.follower(orders).hangDisk();
+        cluster.bystander(orders).hangDisk();
         cluster.topic("makes-all-nodes-write");
         cluster.run(1_000);
         leader.disk().corrupt(segments(leader, 1).get(0), FIRST_FRAME + 60_000, 4);
@@ -711,7 +713,8 @@ class RepairTest {
         awaitRepaired(node, 1);
 
         assertEquals(readLocally(cluster.leader(orders)), readLocally(node));
-        assertEquals(whole.length, node.disk().contents(sealed).length);
+        // A flush may have filled the last block with zeros.
+        assertEquals((whole.length - 1) / BLOCK, (node.disk().contents(sealed).length - 1) / BLOCK);
         cluster.run(4_000);
         assertTrue(events(node).contains(EventKind.SCRUBBED), events(node).toString());
         ScrubView passed = scrub(node);
@@ -797,12 +800,19 @@ class RepairTest {
     void divergedSlowly() {
         cluster = VirtualCluster.scrubbing(3, new ScrubSettings(64 << 10, 1_000));
         orders = cluster.topic("orders");
+        cluster.lastingLeader(orders);
         fill();
         VirtualNode node = cluster.follower(orders);
         node.kill();
         Path sealed = segments(node, 1).get(0);
         plantOtherEntries(node, sealed);
-        long segmentMillis = 1_000L * lastByte(node.disk(), sealed) / (64 << 10);
+        long segmentMillis = 1_000L * (lastByte(node.disk(), sealed) - 2 * BLOCK) / (64 << 10);
+        long[] repliedMillis = {-1};
+        cluster.network().tap((from, message) -> {
+            if (from.equals(node.id()) && message instanceof PeerMessage.DigestReply reply && reply.groupId() == 1) {
+                repliedMillis[0] = cluster.nowMillis();
+            }
+        });
 
         node.start();
         long startedMillis = cluster.nowMillis();
@@ -812,10 +822,12 @@ class RepairTest {
             cluster.run(500);
         }
 
-        // The follower reads the segment twice: for the leader, and again to check the leader's verdict. Its own scrub
-        // adds to that time.
-        long tookMillis = cluster.nowMillis() - startedMillis;
-        assertTrue(tookMillis > 2 * segmentMillis, tookMillis + " ms, but a segment takes " + segmentMillis);
+        // The follower reads the segment for the leader, and again to check the leader's verdict. The second read waits
+        // until the rate has paid for the first.
+        long tookMillis = cluster.nowMillis() - repliedMillis[0];
+        assertTrue(
+                repliedMillis[0] >= 0 && tookMillis >= segmentMillis,
+                tookMillis + " ms, but a segment takes " + segmentMillis);
         awaitRepaired(node, 1);
     }
 
@@ -848,13 +860,10 @@ class RepairTest {
     private static void plantOtherEntries(VirtualNode node, Path sealed) {
         Path directory = sealed.getParent();
         StoreIdentity identity = new StoreIdentity("test", node.id().value(), 1);
-        LogStore real = LogStore.open(
-                node.disk().forcedOnly(directory),
-                directory,
-                identity,
-                VirtualCluster.LOG_STORE,
-                Runnable::run,
-                new WriteBuffer(4096));
+        SimulatedDisk copy = node.disk().snapshot(1);
+        LogStore real = Journal.open(
+                        copy, Path.of("/data"), VirtualCluster.LOG_STORE, Runnable::run, new WriteBuffer(4096))
+                .openLog(copy, identity, VirtualCluster.LOG_STORE, Runnable::run);
         List<LogEntry> entries =
                 new ArrayList<>(real.read(1, real.segments().get(0).lastIndex() + 1, Integer.MAX_VALUE));
         LogEntry third = entries.get(2);

@@ -48,10 +48,8 @@ final class SecuredCluster {
     }
 
     static VirtualCluster.Answer<Integer> change(VirtualCluster cluster, AccessChange change) {
-        VirtualCluster.Answer<Integer> answer = new VirtualCluster.Answer<>();
-        security(cluster.metadataLeader()).change(change, answer::take);
-        cluster.await("an answer to " + change, answer::isThere);
-        return answer;
+        return cluster.askMetadataLeader(
+                change.toString(), (leader, answer) -> security(leader).change(change, answer));
     }
 
     static VirtualNode follower(VirtualCluster cluster) {

@@ -65,6 +65,7 @@ class TailMemoryTest {
     void forFollowers() {
         VirtualCluster cluster = withLongTails(3);
         TopicPartition partition = cluster.topic("unread");
+        cluster.lastingLeader(partition);
         VirtualNode slow = cluster.follower(partition);
         slow.slowDisk(20_000_000);
         AtomicInteger reads = countSegmentReads(cluster.leader(partition));

@@ -42,7 +42,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /** Runs complete nodes in one thread on virtual time, and offers the requests that tests send to them. */
 final class VirtualCluster {
@@ -209,6 +211,12 @@ final class VirtualCluster {
                 .allMatch(node -> node.api().isReady()));
     }
 
+    /** Waits until the registry has every node. A founder votes before it is registered. */
+    void awaitRegistered() {
+        await("all nodes registered", () -> metadataLeader().api().view().nodes().stream()
+                .noneMatch(node -> node.clientAddress().isEmpty()));
+    }
+
     VirtualNetwork network() {
         return network;
     }
@@ -323,18 +331,24 @@ final class VirtualCluster {
                         b.api().view().metadata().generation()));
     }
 
+    /** Sends a request and waits for the answer. Like a client, it asks again if a new leader does not serve yet. */
+    <T> Answer<T> askMetadataLeader(String what, BiConsumer<VirtualNode, Consumer<Result<T>>> request) {
+        long until = nowMillis() + 10_000;
+        while (true) {
+            Answer<T> answer = new Answer<>();
+            request.accept(metadataLeader(), answer::take);
+            await("an answer to " + what, answer::isThere);
+            if (!answer.isRefused() || !answer.refusal().message().contains("is recovering") || nowMillis() > until) {
+                return answer;
+            }
+            run(1);
+        }
+    }
+
     Answer<ClusterView.TopicView> create(String topic, int partitions, int replicationFactor, int maxBatchBytes) {
-        VirtualNode leader = metadataLeader();
-        Answer<ClusterView.TopicView> answer = new Answer<>();
-        leader.api()
-                .createTopic(
-                        topic,
-                        partitions,
-                        replicationFactor,
-                        TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, (long) maxBatchBytes),
-                        answer::take);
-        await("an answer to the creation of " + topic, answer::isThere);
-        return answer;
+        TopicSettings settings = TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, (long) maxBatchBytes);
+        return askMetadataLeader("the creation of " + topic, (leader, answer) -> leader.api()
+                .createTopic(topic, partitions, replicationFactor, settings, answer));
     }
 
     Answer<ClusterView.TopicView> alter(String topic, TopicSettings.Change settings, int partitions) {
@@ -342,10 +356,8 @@ final class VirtualCluster {
     }
 
     Answer<ClusterView.TopicView> alter(String topic, TopicSettings.Change settings, int partitions, int replicas) {
-        Answer<ClusterView.TopicView> answer = new Answer<>();
-        metadataLeader().api().alterTopic(topic, 0, settings, partitions, replicas, answer::take);
-        await("an answer to the alteration of " + topic, answer::isThere);
-        return answer;
+        return askMetadataLeader("the alteration of " + topic, (leader, answer) -> leader.api()
+                .alterTopic(topic, 0, settings, partitions, replicas, answer));
     }
 
     Answer<Marks> trim(TopicPartition partition, long offset) {
@@ -360,10 +372,8 @@ final class VirtualCluster {
     }
 
     Answer<Boolean> delete(String topic, long groupId) {
-        Answer<Boolean> answer = new Answer<>();
-        metadataLeader().api().deleteTopic(topic, groupId, answer::take);
-        await("an answer to the deletion of " + topic, answer::isThere);
-        return answer;
+        return askMetadataLeader(
+                "the deletion of " + topic, (leader, answer) -> leader.api().deleteTopic(topic, groupId, answer));
     }
 
     /** Creates a topic with one partition, and waits until its leader serves. */
@@ -426,6 +436,32 @@ final class VirtualCluster {
     VirtualNode follower(TopicPartition partition) {
         VirtualNode leader = leader(partition);
         return running().stream().filter(node -> node != leader).findFirst().orElseThrow();
+    }
+
+    /** A running node that leads neither the partition nor the registry. */
+    VirtualNode bystander(TopicPartition partition) {
+        List<VirtualNode> leaders = List.of(leader(partition), metadataLeader());
+        return running().stream()
+                .filter(node -> !leaders.contains(node))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /**
+     * Lets the preferred replica lead, and returns its node. Any replica may win an election, and all but the preferred
+     * one hand over some seconds later, in the middle of a test.
+     */
+    VirtualNode lastingLeader(TopicPartition partition) {
+        VirtualNode preferred = node(leader(partition).api().view().topics().stream()
+                .filter(topic -> topic.name().equals(partition.topic()))
+                .findFirst()
+                .orElseThrow()
+                .partitions()
+                .get(partition.partition())
+                .replicas()
+                .get(0));
+        await(preferred.id() + " to lead " + partition, () -> serving(partition).equals(Optional.of(preferred)));
+        return preferred;
     }
 
     /** The events of this kind in the node's flight recorder. */

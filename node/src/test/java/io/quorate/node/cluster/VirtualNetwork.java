@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster;
 
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
 import io.quorate.raft.log.NodeId;
+import io.quorate.raft.message.PreVoteRequest;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -35,6 +37,7 @@ final class VirtualNetwork {
 
     private Dialect dialect = (from, to, message) -> message;
     private final TreeSet<NodeId> isolated = new TreeSet<>();
+    private final TreeSet<NodeId> barred = new TreeSet<>();
 
     VirtualNetwork(VirtualTime time) {
         this.time = time;
@@ -56,6 +59,22 @@ final class VirtualNetwork {
 
     void speak(Dialect other) {
         dialect = other;
+    }
+
+    /**
+     * Loses the node's requests for pre-votes in the registry, so that another node leads it. A node that imitates an
+     * older release needs this: as the leader it would go by the release that it really runs.
+     */
+    void keepFromLeadingRegistry(NodeId node) {
+        barred.add(node);
+    }
+
+    private boolean isLost(NodeId from, PeerMessage message) {
+        return dropped.test(from, message)
+                || (barred.contains(from)
+                        && message instanceof PeerMessage.ForGroup sent
+                        && sent.groupId() == GroupName.METADATA.groupId()
+                        && sent.message() instanceof PreVoteRequest);
     }
 
     /** Delivers a message that the sender has never sent. */
@@ -120,7 +139,7 @@ final class VirtualNetwork {
             public void send(NodeId to, PeerMessage sent) {
                 PeerMessage message = dialect.speak(self, to, sent);
                 tap.onSend(self, message);
-                if (isConnected(self, to) && !dropped.test(self, message)) {
+                if (isConnected(self, to) && !isLost(self, message)) {
                     Endpoint target = endpoints.get(to);
                     time.plan(delayNanos.applyAsLong(message), () -> {
                         if (isConnected(self, to) && target.equals(endpoints.get(to))) {
