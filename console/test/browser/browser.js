@@ -5,7 +5,8 @@ import axe from 'axe-core';
 import {launchBrowser} from '../../tools/browser.js';
 import {PATIENCE} from './fixtures.js';
 
-const PATIENCE_MS = 30_000 * PATIENCE;
+/** Only a page that hangs reaches this deadline, even on a busy machine. */
+const PATIENCE_MS = 90_000 * PATIENCE;
 const WIDE = {width: 1280, height: 860};
 const PHONE = {width: 360, height: 740};
 const RULES = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'];

@@ -3,7 +3,6 @@ package io.quorate.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
@@ -56,11 +55,9 @@ class AdvertisedAddressTest {
             assertTrue(first.awaitReady(Duration.ofMinutes(1)) && second.awaitReady(Duration.ofMinutes(1)));
             CliUnderTest cli = new CliUnderTest(directory, Map.of("QUORATE_BOOTSTRAP", address(2)));
             // A node can be ready a moment before its peer's status brings that address.
-            assertTimeoutPreemptively(Duration.ofMinutes(1), () -> {
-                while (!cli.run("node", "list").out().contains(address(5))) {
-                    assertFalse(Thread.interrupted());
-                }
-            });
+            while (!cli.run("node", "list").out().contains(address(5))) {
+                assertFalse(Thread.interrupted(), "the test's time is over");
+            }
 
             for (String verb : List.of("cluster status", "node list", "security status", "events")) {
                 Ran ran = cli.run(verb.split(" ", -1));

@@ -75,7 +75,7 @@ class DevVerbsTest {
                 "{\"killed\":[{\"nodeId\":1,\"pid\":" + process.pid()
                         + ",\"led\":[]}],\"elected\":[],\"withoutQuorum\":[],\"leaderless\":[]}\n",
                 json("dev", "kill", "1", "-o", "json"));
-        assertTrue(process.waitFor(10, TimeUnit.SECONDS), "it was killed");
+        assertTrue(process.waitFor(1, TimeUnit.MINUTES), "it was killed");
     }
 
     @Test

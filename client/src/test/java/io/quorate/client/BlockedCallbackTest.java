@@ -4,12 +4,9 @@ package io.quorate.client;
 import static io.quorate.client.fake.FakeCluster.TOPIC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +27,7 @@ class BlockedCallbackTest extends ProducerFixture {
                 outcome.complete(e);
             }
         });
-        return outcome.get(20, TimeUnit.SECONDS);
+        return outcome.get(60, TimeUnit.SECONDS);
     }
 
     @Test
@@ -63,7 +60,10 @@ class BlockedCallbackTest extends ProducerFixture {
     @DisplayName("for anything else does not hold up close, which says where the thread is")
     void blocks() {
         Producer producer = producer(1, 1, ProducerConfig.DEFAULT);
-        List.of(1, 2, 3, 4, 5, 6, 7, 8, 9).forEach(more -> client.producer(TOPIC, ProducerConfig.DEFAULT));
+        // If close waited a second for each of these, the test would reach its deadline.
+        for (int more = 0; more < 100; more++) {
+            client.producer(TOPIC, ProducerConfig.DEFAULT);
+        }
         CompletableFuture<Void> entered = new CompletableFuture<>();
         CompletableFuture<Void> released = new CompletableFuture<>();
         producer.send(record("a"), (result, error) -> {
@@ -73,9 +73,8 @@ class BlockedCallbackTest extends ProducerFixture {
         entered.join();
 
         try {
-            QuorateException error = assertTimeoutPreemptively(
-                    Duration.ofSeconds(15),
-                    () -> assertThrows(QuorateException.class, () -> client.close(Duration.ofMillis(100))));
+            QuorateException error = failure(CompletableFuture.runAsync(
+                    () -> client.close(Duration.ofMillis(100)), work -> new Thread(work).start()));
 
             assertTrue(Stream.of(error.getCause().getStackTrace())
                     .anyMatch(frame -> frame.getClassName().equals(getClass().getName())));

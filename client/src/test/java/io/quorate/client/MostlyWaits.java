@@ -9,8 +9,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * The test waits seconds for a timer of the client, so it runs beside the other tests of its class. It must not kill a
- * node, since another test could get that node's port.
+ * The test waits seconds for a timer of the client, so it runs beside the other tests of its class.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)

@@ -6,10 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.fake.ClaimedPort;
 import io.quorate.client.fake.FakeCluster;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
@@ -44,23 +42,22 @@ class OutagesTest extends ProducerFixture {
 
     @Test
     @DisplayName("names the leader's advertised address, although the node that was reached has refused")
-    void advertisedAddress() throws IOException {
+    void advertisedAddress() {
         cluster = new FakeCluster(3, 1);
         cluster.metadataLeader = 2;
-        String nowhere;
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            nowhere = "127.0.0.1:" + socket.getLocalPort();
+        try (ClaimedPort silent = ClaimedPort.any()) {
+            String nowhere = "127.0.0.1:" + silent.number();
+            cluster.node(2).advertise = Optional.of(nowhere);
+            connect(cluster.uri(1));
+
+            QuorateException error =
+                    assertThrows(QuorateException.class, () -> client.admin().createTopic("new", 1, 3));
+
+            assertEquals("NOT_LEADER", error.reason());
+            assertTrue(error.getMessage().contains("client.advertise"), error.getMessage());
+            assertTrue(error.getMessage().contains("withForwarding"), error.getMessage());
+            assertEquals(nowhere, error.metadata().get("unreachable_addresses"));
         }
-        cluster.node(2).advertise = Optional.of(nowhere);
-        connect(cluster.uri(1));
-
-        QuorateException error =
-                assertThrows(QuorateException.class, () -> client.admin().createTopic("new", 1, 3));
-
-        assertEquals("NOT_LEADER", error.reason());
-        assertTrue(error.getMessage().contains("client.advertise"), error.getMessage());
-        assertTrue(error.getMessage().contains("withForwarding"), error.getMessage());
-        assertEquals(nowhere, error.metadata().get("unreachable_addresses"));
     }
 
     @Test

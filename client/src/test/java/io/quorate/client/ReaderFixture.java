@@ -23,6 +23,9 @@ import org.junit.jupiter.api.Timeout;
 abstract class ReaderFixture {
     static final Duration PATIENCE = Duration.ofSeconds(60);
 
+    /** A request timeout for tests that wait for its end. It leaves a busy machine the time to connect. */
+    static final Duration IMPATIENCE = Duration.ofSeconds(2);
+
     FakeCluster cluster;
     QuorateClient client;
     /** The next sequence number of the producer that appends the records. */

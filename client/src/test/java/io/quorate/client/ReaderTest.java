@@ -309,7 +309,7 @@ class ReaderTest extends ReaderFixture {
         appendNumbers(1, 2);
         cluster.elect(0, 0);
         client.close();
-        client = connect(Duration.ofMillis(200));
+        client = connect(IMPATIENCE);
         try (Reader reader = reader(from(Position.offset(0), false))) {
             QuorateException error = assertThrows(QuorateException.class, () -> reader.poll(PATIENCE));
             assertTrue(error.isRetriable());

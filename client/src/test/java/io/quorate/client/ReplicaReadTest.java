@@ -352,7 +352,7 @@ class ReplicaReadTest extends ReaderFixture {
                     Optional.of(FakeCluster.refusal(Status.Code.DATA_LOSS, "CORRUPT_REPLICA", "damaged", Map.of()));
         }
         client.close();
-        client = connect(Duration.ofMillis(200));
+        client = connect(IMPATIENCE);
         try (Reader reader = reader(OFFSET_0)) {
             QuorateException error;
             do {

@@ -10,9 +10,8 @@ import com.github.dockerjava.api.model.ExposedPort;
 import com.github.dockerjava.api.model.PortBinding;
 import com.github.dockerjava.api.model.Ports;
 import io.quorate.live.Await;
+import io.quorate.live.LiveCluster;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,12 +40,11 @@ final class ContainerCluster implements AutoCloseable {
     private final Network peers = Network.builder()
             .createNetworkCmdModifier(command -> command.withInternal(true))
             .build();
-    private final List<Integer> ports = new ArrayList<>();
+    private final List<Integer> ports = LiveCluster.freePorts(NODES);
     private final List<GenericContainer<?>> nodes = new ArrayList<>();
 
     ContainerCluster(DockerImageName image) {
         for (int node = 1; node <= NODES; node++) {
-            ports.add(freePort());
             nodes.add(container(image, node));
         }
     }
@@ -170,14 +168,6 @@ final class ContainerCluster implements AutoCloseable {
         @Override
         protected void waitUntilReady() {
             // Docker has started it, or start() would have failed.
-        }
-    }
-
-    private static int freePort() {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        } catch (IOException e) {
-            throw new IllegalStateException("no free port", e);
         }
     }
 }

@@ -11,6 +11,7 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
+import io.quorate.live.Await;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.AppendResponse;
 import io.quorate.v1.AppendSessionOpen;
@@ -33,7 +34,7 @@ import java.util.stream.Stream;
 
 /** Talks to one node without routing or retries, so that a test sees the refusals that the Java client hides. */
 final class RawNode implements AutoCloseable {
-    private static final long DEADLINE_SECONDS = 10;
+    private static final long DEADLINE_SECONDS = Await.HANG.toSeconds();
 
     private final ManagedChannel channel;
 

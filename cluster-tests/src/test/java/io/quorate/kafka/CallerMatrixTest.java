@@ -4,7 +4,6 @@ package io.quorate.kafka;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTimeout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
@@ -15,6 +14,7 @@ import io.quorate.client.security.Resource;
 import io.quorate.client.security.Rule;
 import io.quorate.kafka.ApiRights.Row;
 import io.quorate.live.Await;
+import io.quorate.live.Pauses;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -273,8 +273,7 @@ class CallerMatrixTest {
     }
 
     @Test
-    @DisplayName(
-            "refuses a producer and a waiting fetch within five seconds of a lost right, and cuts off a deleted user")
+    @DisplayName("refuses a producer and a waiting fetch after a lost right, and cuts off a deleted user")
     void revokes() {
         Uuid id = create("busy");
         kafka.security.createUser(NewUser.named("eve"));
@@ -285,17 +284,20 @@ class CallerMatrixTest {
             assertEquals(Set.of(), errorsIn(ask(producer, ApiRights.produce("busy", id))));
             assertEquals(Set.of(), errorsIn(ask(consumer, ApiRights.fetch("busy", id, 0))));
             consumer.send(
-                    ApiRights.fetch("busy", id, 1).setMinBytes(1).setMaxWaitMs(25_000), newestOf(ApiMessageType.FETCH));
+                    ApiRights.fetch("busy", id, 1).setMinBytes(1).setMaxWaitMs(600_000),
+                    newestOf(ApiMessageType.FETCH));
 
             kafka.security.removeRules(rights);
 
-            assertTimeout(Duration.ofSeconds(5), () -> {
+            Pauses.measure("the refusal after a lost right", SecuredKafka.REVOCATION, () -> {
                 assertTrue(isDenial(consumer.receive(ApiMessage.class)));
                 assertTrue(isDenial(ask(producer, ApiRights.produce("busy", id))));
             });
             kafka.security.deleteUser("eve");
-            assertTimeout(
-                    Duration.ofSeconds(5), () -> assertTrue(producer.isClosedByNode() && consumer.isClosedByNode()));
+            Pauses.measure(
+                    "the end of a deleted user's connections",
+                    SecuredKafka.REVOCATION,
+                    () -> assertTrue(producer.isClosedByNode() && consumer.isClosedByNode()));
         }
     }
 

@@ -10,6 +10,7 @@ import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.consumer.GroupDescription;
 import io.quorate.client.consumer.GroupSummary;
+import io.quorate.live.Await;
 import io.quorate.live.FourIoLoops;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestNode;
@@ -50,7 +51,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(FourIoLoops.class)
 class ClassicConsumersTest {
     private static final String TOPIC = "orders";
-    private static final Duration PATIENCE = Duration.ofSeconds(40);
+    private static final Duration PATIENCE = Await.HANG;
 
     private static TestCluster cluster;
     private static Admin admin;

@@ -22,6 +22,7 @@ import io.quorate.client.security.Quota;
 import io.quorate.client.security.Resource;
 import io.quorate.client.security.Rule;
 import io.quorate.live.FourIoLoops;
+import io.quorate.live.Pauses;
 import java.util.List;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -87,7 +88,7 @@ class FetchRightsTest {
     }
 
     @Test
-    @DisplayName("loses its long poll, and the records that were read ahead, within five seconds of its right")
+    @DisplayName("loses its long poll, and the records that were read ahead, with its right")
     void revoked() {
         List<Rule> rules = allow("leaver", Operation.READ);
         try (RawClient polling = kafka.connectAs("leaver");
@@ -99,11 +100,11 @@ class FetchRightsTest {
             polling.send(fetch("orders", at(0, RECORDS)).setMaxWaitMs(600_000), BY_NAME);
 
             kafka.security.removeRules(rules);
-            long revokedNanos = System.nanoTime();
 
-            assertEquals(Errors.TOPIC_AUTHORIZATION_FAILED, error(only(polling.receive(FetchResponseData.class))));
-            assertEquals(Errors.TOPIC_AUTHORIZATION_FAILED, error(only(call(pausing, fetch("orders", at(0, 1))))));
-            assertTrue(System.nanoTime() - revokedNanos < 5e9);
+            Pauses.measure("the refusal of fetches after a lost right", SecuredKafka.REVOCATION, () -> {
+                assertEquals(Errors.TOPIC_AUTHORIZATION_FAILED, error(only(polling.receive(FetchResponseData.class))));
+                assertEquals(Errors.TOPIC_AUTHORIZATION_FAILED, error(only(call(pausing, fetch("orders", at(0, 1))))));
+            });
         }
     }
 

@@ -3,10 +3,15 @@ package io.quorate.kafka;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.quorate.live.Pauses;
 import io.quorate.testkit.TestCluster;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -31,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.slf4j.LoggerFactory;
 
 @Tag("kafka")
 @DisplayName("The Kafka port")
@@ -81,13 +87,23 @@ class KafkaPortTest {
     @MethodSource("badInput")
     @DisplayName("closes a connection at once, and goes on serving others, after")
     void refuses(String what, byte[] bytes) {
+        ListAppender<ILoggingEvent> warnings = new ListAppender<>();
+        warnings.start();
+        Logger logger = (Logger) LoggerFactory.getLogger("io.quorate.kafka.wire");
+        Level usual = logger.getLevel();
+        logger.setLevel(Level.WARN);
+        logger.addAppender(warnings);
         try (RawClient other = new RawClient(cluster.kafkaAddress());
                 RawClient client = new RawClient(cluster.kafkaAddress())) {
             client.write(bytes);
 
-            // Silence alone would close it after 10 s.
-            assertTimeoutPreemptively(Duration.ofSeconds(8), () -> assertTrue(client.isClosedByNode()));
+            Pauses.measure(
+                    "the end of the connection", Duration.ofSeconds(8), () -> assertTrue(client.isClosedByNode()));
+            assertFalse(warnings.list.toString().contains("and then nothing"), "it was closed only for its silence");
             assertServed(other);
+        } finally {
+            logger.detachAppender(warnings);
+            logger.setLevel(usual);
         }
     }
 

@@ -5,12 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTimeout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.security.NewUser;
 import io.quorate.client.security.SecurityAdmin.Mode;
 import io.quorate.live.Await;
+import io.quorate.live.Pauses;
 import io.quorate.testkit.TestNode;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -153,8 +153,7 @@ class LoginTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
-    @DisplayName(
-            "takes a token by PLAIN and OAUTHBEARER, and closes the connection within five seconds of its revocation")
+    @DisplayName("takes a token by PLAIN and OAUTHBEARER, and closes the connection after its revocation")
     void tokens(int version) {
         String token = kafka.userWithToken("ben" + version, HOUR);
         try (RawClient plain = kafka.connect();
@@ -166,7 +165,10 @@ class LoginTest {
 
             kafka.security.revokeToken(token.split("_", -1)[1]);
 
-            assertTimeout(Duration.ofSeconds(5), () -> assertTrue(plain.isClosedByNode() && oauth.isClosedByNode()));
+            Pauses.measure(
+                    "the end of a revoked token's connections",
+                    SecuredKafka.REVOCATION,
+                    () -> assertTrue(plain.isClosedByNode() && oauth.isClosedByNode()));
         }
     }
 
@@ -184,7 +186,10 @@ class LoginTest {
             long lifetime = login(client, "OAUTHBEARER", bearer(second), 2).sessionLifetimeMs();
             kafka.security.revokeToken(first.split("_", -1)[1]);
             // The node may learn of the revocation a moment after the leader has acknowledged it.
-            assertTimeout(Duration.ofSeconds(5), () -> assertTrue(unrenewed.isClosedByNode()));
+            Pauses.measure(
+                    "the end of a revoked token's connections",
+                    SecuredKafka.REVOCATION,
+                    () -> assertTrue(unrenewed.isClosedByNode()));
             try (RawClient late = kafka.connect()) {
                 assertEquals(
                         Errors.SASL_AUTHENTICATION_FAILED.code(),

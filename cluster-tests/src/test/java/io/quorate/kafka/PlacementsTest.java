@@ -14,6 +14,7 @@ import io.quorate.client.ProducerConfig;
 import io.quorate.client.TopicOptions;
 import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestClusterConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -60,7 +61,8 @@ class PlacementsTest {
 
     @BeforeAll
     static void start() {
-        cluster = TestCluster.start(3);
+        // The tests name the leaders, so a busy machine must not cause an election.
+        cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("raft.election_timeout_ticks", "100"));
         admin = Admin.create(Map.of("bootstrap.servers", cluster.node(1).kafkaAddress()));
     }
 

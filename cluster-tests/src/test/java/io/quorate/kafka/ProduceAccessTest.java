@@ -159,13 +159,14 @@ class ProduceAccessTest {
     @Test
     @DisplayName("is told to pause and is held back beyond its quota, but never refused")
     void quota() {
-        security.setQuota(user, Quota.EMPTY.withWriteBytesPerSecond(10_000));
+        security.setQuota(user, Quota.EMPTY.withWriteBytesPerSecond(500));
 
-        ProduceResponseData tenSeconds =
+        // The batch is worth 200 seconds, so no slow machine lets its debt run out.
+        ProduceResponseData first =
                 client.call(request(topic, plain("x".repeat(100_000))), Produces.BY_NAME, ProduceResponseData.class);
 
-        assertEquals(1, results(tenSeconds).get(0).baseOffset());
-        assertTrue(tenSeconds.throttleTimeMs() > 5_000 && tenSeconds.throttleTimeMs() < 10_000, tenSeconds.toString());
+        assertEquals(1, results(first).get(0).baseOffset());
+        assertTrue(first.throttleTimeMs() > 100_000 && first.throttleTimeMs() < 200_000, first.toString());
         client.send(request(topic, plain("held")), Produces.BY_NAME);
         assertEquals(2, stored(cluster, topic).size());
         security.setQuota(user, Quota.EMPTY.withWriteBytesPerSecond(0));

@@ -15,6 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.live.Await;
 import io.quorate.live.FourIoLoops;
 import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestClusterConfig;
 import io.quorate.testkit.TestNode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,7 +58,8 @@ class ProduceFailoverTest {
 
     @BeforeAll
     static void start() {
-        cluster = TestCluster.start(3);
+        // The tests name the leaders, so a busy machine must not cause an election.
+        cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("raft.election_timeout_ticks", "100"));
     }
 
     @AfterAll

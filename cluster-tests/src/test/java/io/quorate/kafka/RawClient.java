@@ -4,6 +4,7 @@ package io.quorate.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.client.Tls;
+import io.quorate.live.Await;
 import io.quorate.node.config.HostPort;
 import io.quorate.testkit.TestNode;
 import io.quorate.wire.tls.CertifiedKey;
@@ -33,7 +34,7 @@ import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
 /** One connection to a Kafka port that sends exactly the requests and versions that a test chooses. It never retries. */
 public final class RawClient implements AutoCloseable {
-    private static final int TIMEOUT_MILLIS = 30_000;
+    private static final int TIMEOUT_MILLIS = Math.toIntExact(Await.HANG.toMillis());
 
     private final Socket socket;
     private final ArrayDeque<RequestHeaderData> unanswered = new ArrayDeque<>();

@@ -26,7 +26,10 @@ import org.apache.kafka.clients.admin.Admin;
 
 /** A closed cluster, and the ways into its Kafka port. Its clients talk to a node that does not lead the registry. */
 final class SecuredKafka implements AutoCloseable {
-    static final Duration LIMIT = Duration.ofSeconds(10);
+    static final Duration LIMIT = Await.HANG;
+
+    /** A revocation takes effect at every node within this time. */
+    static final Duration REVOCATION = Duration.ofSeconds(5);
 
     private static final String AUDIT = "@audit";
 

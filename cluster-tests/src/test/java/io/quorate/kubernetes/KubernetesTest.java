@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.container.NodeImage;
 import io.quorate.kafka.clients.Programs;
+import io.quorate.live.Pauses;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -27,6 +28,7 @@ class KubernetesTest {
                         "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1",
                         "-Xmx512m",
+                        Pauses.JVM_OPTION,
                         "-cp",
                         System.getProperty("java.class.path"),
                         Procedures.class.getName())

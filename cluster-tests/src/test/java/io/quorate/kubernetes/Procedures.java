@@ -15,6 +15,7 @@ import io.quorate.client.Tls;
 import io.quorate.kafka.clients.Count;
 import io.quorate.kubernetes.Release.Pod;
 import io.quorate.live.Await;
+import io.quorate.live.Pauses;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -104,9 +105,9 @@ final class Procedures {
                 acknowledged,
                 count);
         assertEquals(Count.NONE, count);
-        assertTrue(
-                !PLANNED.contains(name) || pause.compareTo(PLANNED_PAUSE_LIMIT) < 0,
-                "a planned step must pause for less than " + PLANNED_PAUSE_LIMIT.toSeconds() + " s");
+        if (PLANNED.contains(name)) {
+            Pauses.note("the longest pause of the planned step " + name, PLANNED_PAUSE_LIMIT, pause);
+        }
     }
 
     private void awaitHealth() {

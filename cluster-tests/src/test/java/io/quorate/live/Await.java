@@ -15,6 +15,9 @@ public final class Await {
     /** Factor for all time limits, those of the nodes included. Use {@code -Dlive.patience=5} on a busy machine. */
     static final int PATIENCE = Integer.getInteger("live.patience", 1);
 
+    /** No step takes this long, even on a busy machine, unless it hangs. */
+    public static final Duration HANG = Duration.ofMinutes(1);
+
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long SLOW_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
 
@@ -25,7 +28,15 @@ public final class Await {
 
     private Await() {}
 
-    /** Waits for the condition. After {@code limit} it fails with the description, the last exception and the nodes' logs. */
+    /**
+     * The time after which a wait fails. A test can ask for more than {@link #HANG}, but not for less: a bound on a pause
+     * belongs in virtual time, or in {@link Pauses}.
+     */
+    static Duration deadline(Duration limit) {
+        return (limit.compareTo(HANG) > 0 ? limit : HANG).multipliedBy(PATIENCE);
+    }
+
+    /** Waits for the condition. At the {@link #deadline} it fails with the description, the last exception and the nodes' logs. */
     public static void until(String what, Duration limit, Condition condition) {
         poll(what, limit, POLL_NANOS, condition);
     }
@@ -37,7 +48,7 @@ public final class Await {
 
     private static void poll(String what, Duration limit, long pauseNanos, Condition condition) {
         Exception last = null;
-        long deadline = System.nanoTime() + PATIENCE * limit.toNanos();
+        long deadline = System.nanoTime() + deadline(limit).toNanos();
         boolean inTime;
         do {
             // Read first, so that the condition is checked once more after this JVM has stood still.
@@ -53,7 +64,7 @@ public final class Await {
             LockSupport.parkNanos(pauseNanos);
         } while (inTime);
         fail(
-                "waited " + PATIENCE * limit.toSeconds() + " s until " + what
+                "waited " + deadline(limit).toSeconds() + " s until " + what
                         + (last == null ? "" : "; at last: " + last) + LiveCluster.logsOfOpenClusters(),
                 last);
     }

@@ -14,7 +14,6 @@ import io.quorate.client.QuorateClient;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -106,7 +105,7 @@ class BrokenReadLiveTest {
     }
 
     private static void fill(LiveCluster cluster) {
-        try (QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+        try (QuorateClient client = cluster.connect()) {
             client.admin().createTopic("t", 1, 1);
             try (Producer producer = client.producer("t", ProducerConfig.DEFAULT)) {
                 LogRecord record = LogRecord.of("x".repeat(RECORD_BYTES).getBytes(UTF_8));

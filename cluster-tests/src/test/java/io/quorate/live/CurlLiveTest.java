@@ -10,7 +10,6 @@ import io.quorate.client.QuorateClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -45,7 +44,7 @@ class CurlLiveTest {
             "appends, reads, follows and resumes at each node: every record once and in order, though the leader dies")
     void killedLeader() throws Exception {
         try (LiveCluster cluster = LiveCluster.startWithHttp(directory, 3);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             cluster.createTopic(client, "orders");
             Map<LiveCluster.Node, Curl> followers = new LinkedHashMap<>();
             for (LiveCluster.Node node : cluster.nodes()) {

@@ -14,7 +14,6 @@ import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DiskSpace;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +59,7 @@ class DiskFullLiveTest {
     @DisplayName("refuse records, still elect leaders, and resume without loss when there is room")
     void fillAndFree() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, NODES, SMALL_DISKS);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, NODES);
             PartitionInfo led = cluster.awaitLeader(client, "orders", 0, 1);
             try (NumberedLoad load = new NumberedLoad(client, "orders", 0)) {

@@ -4,6 +4,7 @@ package io.quorate.live;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.Any;
@@ -55,7 +56,7 @@ class FailoverLiveTest {
     @DisplayName("holds every acknowledged record once and in order, though its leaders are killed again and again")
     void killedLeaders() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             PartitionInfo led = cluster.createTopic(client, "orders");
             try (NumberedLoad load = new NumberedLoad(client, "orders", 0)) {
                 load.awaitProgress("before anything happens", RECORDS_PER_STEP);
@@ -82,7 +83,7 @@ class FailoverLiveTest {
     @DisplayName("replaces a frozen leader, and fences it when it wakes up")
     void pausedLeader() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             PartitionInfo former = cluster.createTopic(client, "orders");
             LiveCluster.Node paused = cluster.node(former.leaderId());
             ManagedChannel channel = Grpc.newChannelBuilder(paused.clientAddress(), InsecureChannelCredentials.create())
@@ -176,7 +177,9 @@ class FailoverLiveTest {
                 Duration.ofSeconds(3));
         Producer producer = client.producer("orders", config);
         try {
-            producer.send(LogRecord.of(new byte[8])).join();
+            producer.send(LogRecord.of(new byte[8]))
+                    .orTimeout(Await.HANG.toSeconds(), TimeUnit.SECONDS)
+                    .join();
         } finally {
             producer.close(Duration.ofMillis(1));
         }
@@ -188,8 +191,11 @@ class FailoverLiveTest {
             append(client);
             throw new AssertionError("one node of three acknowledged an append");
         } catch (CompletionException failed) {
-            assertTrue(System.nanoTime() - start < Duration.ofSeconds(6).toNanos(), "the deadline of 3 s was not kept");
-            return (QuorateException) failed.getCause();
+            Pauses.note(
+                    "an append with a deadline of 3 s",
+                    Duration.ofSeconds(6),
+                    Duration.ofNanos(System.nanoTime() - start));
+            return assertInstanceOf(QuorateException.class, failed.getCause());
         }
     }
 
@@ -206,7 +212,7 @@ class FailoverLiveTest {
     @DisplayName("is restarted node by node while records are written, and loses and doubles nothing")
     void rollingRestart() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             cluster.createTopic(client, "orders");
             try (NumberedLoad load = new NumberedLoad(client, "orders", 0)) {
                 load.awaitProgress("before anything happens", RECORDS_PER_STEP);
@@ -230,14 +236,14 @@ class FailoverLiveTest {
     @DisplayName("lets a node go with SIGTERM: exit code 0, nothing lost, no error logged")
     void gracefulStop() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             PartitionInfo led = cluster.createTopic(client, "orders");
             try (NumberedLoad load = new NumberedLoad(client, "orders", 0)) {
                 load.awaitProgress("before anything happens", RECORDS_PER_STEP);
 
                 LiveCluster.Node leader = cluster.node(led.leaderId());
                 leader.process().terminate();
-                int exitCode = leader.process().awaitExit(Duration.ofSeconds(15));
+                int exitCode = leader.process().awaitExit(Await.HANG);
 
                 load.awaitProgress("after the leader has gone", RECORDS_PER_STEP);
                 load.finish();

@@ -8,7 +8,6 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.consumer.GroupSummary;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -70,7 +69,7 @@ class GroupFiguresTest {
     @MethodSource("asked")
     void measure(Figure figure) throws IOException, InterruptedException {
         try (LiveCluster cluster = LiveCluster.startAsShipped(directory, 3, Map.of());
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             client.admin().createTopic(TOPIC, PARTITIONS, 3);
             switch (figure) {
                 case REBALANCE -> rebalance(cluster, client);

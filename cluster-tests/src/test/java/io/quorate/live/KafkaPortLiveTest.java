@@ -54,7 +54,7 @@ class KafkaPortLiveTest {
         Path classes = directory.resolve("classes.log");
         Map<String, String> logged = Map.of("QUORATE_JAVA_OPTS", "-Xlog:class+load:file=" + classes);
         try (LiveCluster cluster = LiveCluster.startAsShipped(directory, 1, logged);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 1);
         }
 

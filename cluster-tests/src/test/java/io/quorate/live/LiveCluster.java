@@ -6,7 +6,7 @@ import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.BindException;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -16,9 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
@@ -39,7 +37,9 @@ public final class LiveCluster implements AutoCloseable {
     static final Duration START_LIMIT = Duration.ofSeconds(60);
     static final Duration FAILOVER_LIMIT = Duration.ofSeconds(30);
 
-    private static final Set<Integer> GIVEN = ConcurrentHashMap.newKeySet();
+    /** Open until this JVM ends. See {@link #freePorts}. */
+    private static final List<DatagramSocket> CLAIMS = new CopyOnWriteArrayList<>();
+
     private static final List<LiveCluster> OPEN = new CopyOnWriteArrayList<>();
 
     private final Path directory;
@@ -251,6 +251,12 @@ public final class LiveCluster implements AutoCloseable {
         return nodes.stream().map(Node::clientAddress).toList();
     }
 
+    /** Connects a client whose requests fail only if the cluster hangs. */
+    QuorateClient connect() {
+        return connect(Await.HANG);
+    }
+
+    /** Connects a client for a test that expects requests to fail, or that repeats them. */
     QuorateClient connect(Duration requestTimeout) {
         return QuorateClient.connect(new ClientConfig(
                 bootstrap(),
@@ -323,30 +329,24 @@ public final class LiveCluster implements AutoCloseable {
         }
     }
 
-    /** Finds ports that are free now. It gives none twice, since that of a node that is down would look free. */
+    /**
+     * Finds ports that stay free. The port of a node that is down looks free too, so this JVM claims each port by binding
+     * the UDP port of the same number. The tests of all modules and processes do so, and never get the same port.
+     */
     public static List<Integer> freePorts(int count) {
-        return Stream.generate(LiveCluster::freePort)
-                .filter(GIVEN::add)
-                .limit(count)
-                .toList();
+        return Stream.generate(LiveCluster::freePort).limit(count).toList();
     }
 
     private static int freePort() {
-        try (ServerSocket socket = bind()) {
-            return socket.getLocalPort();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static ServerSocket bind() throws IOException {
         for (int tries = 1; ; tries++) {
             int port = FIRST_PORT + ThreadLocalRandom.current().nextInt(PORTS);
             try {
-                return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
-            } catch (BindException taken) {
+                CLAIMS.add(new DatagramSocket(port, InetAddress.getLoopbackAddress()));
+                new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
+                return port;
+            } catch (IOException taken) {
                 if (tries == TRIES) {
-                    throw taken;
+                    throw new UncheckedIOException(taken);
                 }
             }
         }

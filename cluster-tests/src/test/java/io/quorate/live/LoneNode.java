@@ -2,8 +2,8 @@
 package io.quorate.live;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -139,8 +140,14 @@ final class LoneNode implements AutoCloseable {
 
     /** Runs {@code quorate server} in this JVM, which is much quicker, and returns its errors. It must end with this code. */
     String endsWith(int exitCode) {
-        Outcome outcome = assertTimeoutPreemptively(
-                LiveCluster.START_LIMIT.multipliedBy(Await.PATIENCE), () -> run(Map.of(), serverArguments()));
+        FutureTask<Outcome> server = new FutureTask<>(() -> run(Map.of(), serverArguments()));
+        new Thread(server, "quorate-server").start();
+        try {
+            Await.until("the server ends", LiveCluster.START_LIMIT, server::isDone);
+        } finally {
+            server.cancel(true);
+        }
+        Outcome outcome = assertDoesNotThrow(() -> server.get());
         assertEquals(exitCode, outcome.exitCode(), outcome::toString);
         return outcome.errors();
     }

@@ -102,7 +102,7 @@ class MembersLiveTest {
             "give a topic the copies that the status advises under load, and take them away, and lose and double nothing")
     void replicasRiseAndFall() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 1);
             cluster.awaitLeader(client, "orders", 0, 1);
             try (NumberedLoad load = NumberedLoad.steady(client, "orders", 0)) {
@@ -143,7 +143,7 @@ class MembersLiveTest {
                     + " and lose and double nothing")
     void growAndBackAndReplace() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 3);
             cluster.awaitLeader(client, "orders", 0, 1);
             PlannedChanges changes = new PlannedChanges(cluster, client);
@@ -202,7 +202,7 @@ class MembersLiveTest {
     @DisplayName("accept a node that lost its disk only after its readmission, and lose and double nothing")
     void killedAndWiped() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 3);
             PartitionInfo led = cluster.awaitLeader(client, "orders", 0, 1);
             try (NumberedLoad load = NumberedLoad.steady(client, "orders", 0)) {

@@ -155,7 +155,7 @@ final class NumberedLoad implements AutoCloseable {
         long expected = lowWatermark;
         try (Reader reader = client.reader(topic, partition, ReaderConfig.fromStart())) {
             while (!reader.isFinished()) {
-                List<ReceivedRecord> records = reader.poll(Duration.ofSeconds(10));
+                List<ReceivedRecord> records = reader.poll(Await.HANG);
                 assertTrue(!records.isEmpty() || reader.isFinished(), "reading stopped at record " + expected);
                 for (ReceivedRecord record : records) {
                     assertEquals(expected, ByteBuffer.wrap(record.value()).getLong(), "record at " + record.offset());

@@ -3,7 +3,6 @@ package io.quorate.live;
 
 import io.quorate.client.QuorateClient;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -26,7 +25,7 @@ class OpenFilesLiveTest {
     @DisplayName("stores records in more partitions than can have their files open, and finds them after a kill")
     void morePartitionsThanFiles() {
         try (LiveCluster cluster = LiveCluster.startWithFiles(directory, 1, FILES);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(20))) {
+                QuorateClient client = cluster.connect()) {
             client.admin().createTopic("many", PARTITIONS, 1);
             ManyPartitions.appendToEach(client, "many", PARTITIONS, RECORD_BYTES);
 

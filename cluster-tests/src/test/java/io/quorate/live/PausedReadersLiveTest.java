@@ -48,7 +48,7 @@ class PausedReadersLiveTest {
     @DisplayName("neither crash a node nor block other clients, and get records or a reason when they resume")
     void pausedReaders() throws Exception {
         try (LiveCluster cluster = LiveCluster.startAsShipped(directory, 1, Map.of());
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             client.admin().createTopic("backlog", 1, 1);
             client.admin().createTopic("orders", 1, 1);
             fill(client, "backlog");

@@ -3,7 +3,6 @@ package io.quorate.live;
 
 import io.quorate.client.QuorateClient;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -98,7 +97,7 @@ class PausesTest {
     void nothingIsLost(Change change) throws InterruptedException {
         List<Long> pauses = new ArrayList<>();
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             PlannedChanges changes = new PlannedChanges(cluster, client);
             client.admin().createTopic(PlannedChanges.TOPIC, 1, 3);
             cluster.awaitLeader(client, PlannedChanges.TOPIC, 0, 1);

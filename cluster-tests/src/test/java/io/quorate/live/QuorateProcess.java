@@ -125,7 +125,7 @@ final class QuorateProcess {
     /** SIGKILL: nothing in the process runs any more; returns when it is gone. */
     void kill() {
         process.destroyForcibly();
-        awaitExit(Duration.ofSeconds(10));
+        awaitExit(Await.HANG);
     }
 
     /** As {@link #kill}, without waiting. */
@@ -149,10 +149,11 @@ final class QuorateProcess {
 
     int awaitExit(Duration limit) {
         try {
-            if (!process.waitFor(Await.PATIENCE * limit.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!process.waitFor(Await.deadline(limit).toMillis(), TimeUnit.MILLISECONDS)) {
                 process.destroyForcibly();
-                throw new AssertionError("still running after " + Await.PATIENCE * limit.toSeconds() + " s: "
-                        + process.info().commandLine().orElse("?"));
+                throw new AssertionError(
+                        "still running after " + Await.deadline(limit).toSeconds() + " s: "
+                                + process.info().commandLine().orElse("?"));
             }
             return process.exitValue();
         } catch (InterruptedException e) {

@@ -14,7 +14,6 @@ import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.ReceivedRecord;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -59,7 +58,7 @@ class ReplicaReadLiveTest {
     @DisplayName("see every acknowledged record, and continue when their replica is frozen or killed")
     void followersServe() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 3);
             PartitionInfo led = cluster.awaitLeader(client, "orders", 0, 1);
             int[] followers = led.replicas().stream()

@@ -57,7 +57,7 @@ class RollingRestartTest {
     @BeforeAll
     static void start() {
         cluster = LiveCluster.start(directory, 3);
-        client = cluster.connect(Duration.ofSeconds(10));
+        client = cluster.connect();
     }
 
     @AfterAll

@@ -12,7 +12,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -40,7 +39,7 @@ class RotLiveTest {
     @DisplayName("says so, is repaired from the others, and has every record again, byte for byte")
     void flippedByte() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3, SETTINGS);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 3);
             PartitionInfo led = cluster.awaitLeader(client, "orders", 0, 1);
             long group = led.groupId();

@@ -91,8 +91,7 @@ class SecuredClusterTest {
 
     @Test
     @Order(1)
-    @DisplayName(
-            "takes new certificates, and ends revoked users, tokens and rights at every node within 5 s, while others go on")
+    @DisplayName("takes new certificates, and ends revoked users, tokens and rights at every node, while others go on")
     void underLoad() throws Exception {
         admin.admin().createTopic("calm", 1, 3);
         admin.admin().createTopic("shared", 3, 3);
@@ -117,15 +116,16 @@ class SecuredClusterTest {
 
             Certificate before = servedAt(":7400");
             cluster.run("deploy/secure");
-            Await.until(
+            awaitEffect(
                     "all ports serve the new certificates",
-                    EFFECT,
                     () -> servesItsFile(1) && servesItsFile(2) && servesItsFile(3));
             assertNotEquals(before, servedAt(":7400"));
 
             bystander.awaitProgress("at last", 10);
-            long pauseMillis = bystander.longestPauseMillis();
-            assertTrue(pauseMillis < 3_000L * Await.PATIENCE, () -> "the bystander waited " + pauseMillis + " ms");
+            Pauses.note(
+                    "the bystander's longest pause",
+                    Duration.ofSeconds(3),
+                    Duration.ofMillis(bystander.longestPauseMillis()));
             bystander.finish();
             bystander.verify(0);
         }
@@ -150,10 +150,14 @@ class SecuredClusterTest {
             uses.addAll(List.of(write, () -> reader.poll(Duration.ZERO)));
         }
         revoke.run();
-        Await.until("all writers and readers are refused", EFFECT, () -> {
+        awaitEffect("all writers and readers are refused", () -> {
             uses.removeIf(use -> isRefused(use, expected));
             return uses.isEmpty();
         });
+    }
+
+    private static void awaitEffect(String what, Await.Condition condition) {
+        Pauses.measure("the wait until " + what, EFFECT, () -> Await.until(what, Await.HANG, condition));
     }
 
     private static boolean isRefused(Runnable use, Kind expected) {

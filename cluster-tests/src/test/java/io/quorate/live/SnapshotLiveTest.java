@@ -8,7 +8,6 @@ import io.quorate.client.QuorateClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -36,7 +35,7 @@ class SnapshotLiveTest {
     @DisplayName("catches up by a snapshot while others append, and leads and serves every record that is kept")
     void downThroughATrim() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3, SMALL_SEGMENTS);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 3);
             PartitionInfo partition = cluster.awaitLeader(client, "orders", 0, 1);
             // This node is the preferred leader, so it leads again when it has caught up.

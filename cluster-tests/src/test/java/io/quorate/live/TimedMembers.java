@@ -96,7 +96,7 @@ final class TimedMembers implements AutoCloseable {
         private final CompletableFuture<Void> running = CompletableFuture.runAsync(this::run, threads);
 
         private void run() {
-            try (QuorateClient own = cluster.connect(Duration.ofSeconds(10));
+            try (QuorateClient own = cluster.connect();
                     GroupConsumer member = own.consumer(group, topic, ConsumerConfig.DEFAULT)) {
                 CompletableFuture<Void> commit = CompletableFuture.completedFuture(null);
                 while (!leaving.get()) {

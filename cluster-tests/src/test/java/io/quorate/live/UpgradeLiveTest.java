@@ -235,7 +235,7 @@ class UpgradeLiveTest {
         released = launcherOf(release);
         boolean hasGroupsAndUsers = release.featureLevel() >= 1;
         try (LiveCluster started = LiveCluster.start(directory, 3, SMALL_SEGMENTS, released);
-                QuorateClient connected = started.connect(Duration.ofSeconds(10))) {
+                QuorateClient connected = started.connect()) {
             cluster = started;
             client = connected;
             fill();
@@ -282,7 +282,7 @@ class UpgradeLiveTest {
         released = launcherOf(release);
         boolean isFirst = release == ReleasedBuild.FIRST;
         try (LiveCluster started = LiveCluster.start(directory, 3, SMALL_SEGMENTS, released);
-                QuorateClient connected = started.connect(Duration.ofSeconds(10))) {
+                QuorateClient connected = started.connect()) {
             cluster = started;
             client = connected;
             fill();

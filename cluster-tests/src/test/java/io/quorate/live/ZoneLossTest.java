@@ -41,7 +41,7 @@ class ZoneLossTest {
     void survives() throws InterruptedException {
         Map<String, String> settings = Map.of("QUORATE_RAFT_REPLACE_VOTER_AFTER_MS", "10000");
         try (LiveCluster cluster = LiveCluster.startInZones(directory, ZONES, settings);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(10))) {
+                QuorateClient client = cluster.connect()) {
             grow(cluster, client);
             client.admin().createTopic(TOPIC, NODES, 3);
             awaitSafe(cluster);

@@ -5,8 +5,8 @@ import static io.quorate.client.consumer.ScriptedCoordinator.grant;
 import static io.quorate.client.fake.FakeCluster.TOPIC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTimeout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.ClientConfig;
@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
@@ -152,13 +153,15 @@ class ClosingTest extends ConsumerFixture {
         append(0, 2);
         coordinator.assign(grant(0, 7));
         ConsumerConfig settings = listenerCommits ? committingWhenRevoked(config) : config;
-        for (int i = 0; i < 5; i++) {
+        // If each of these had a timeout of its own, the test would reach its deadline.
+        for (int i = 0; i < 70; i++) {
             read(client.consumer("group-" + i, TOPIC, settings.withMaxPollRecords(1)), 2);
         }
         cluster.node(3).kill();
 
-        assertTimeout(
-                Duration.ofSeconds(5),
-                () -> assertThrows(QuorateException.class, () -> client.close(Duration.ofSeconds(1))));
+        CompletableFuture<Void> closing = inThread(() -> client.close(Duration.ofSeconds(1)));
+
+        ExecutionException end = assertThrows(ExecutionException.class, () -> closing.get(60, TimeUnit.SECONDS));
+        assertInstanceOf(QuorateException.class, end.getCause());
     }
 }

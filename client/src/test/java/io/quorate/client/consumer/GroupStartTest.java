@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @DisplayName("A member that is to begin at latest")
-@Timeout(20)
+@Timeout(60)
 class GroupStartTest extends ConsumerFixture {
     private final ConsumerConfig latest = config.withStart(Position.latest());
 

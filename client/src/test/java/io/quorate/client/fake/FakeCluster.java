@@ -387,6 +387,6 @@ public final class FakeCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        nodes.forEach(FakeNode::kill);
+        nodes.forEach(FakeNode::close);
     }
 }

@@ -53,8 +53,10 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
 
 /** One node of a {@link FakeCluster}. All of its state is guarded by the monitor of the cluster. */
@@ -62,7 +64,9 @@ public final class FakeNode {
     final int id;
     private final FakeCluster cluster;
     private Server server;
-    private int port;
+    /** The last one is in use. The earlier ones stay claimed, since clients still dial them. */
+    private final List<ClaimedPort> ports = new CopyOnWriteArrayList<>(List.of(ClaimedPort.any()));
+
     /** The address that it tells clients, if that is not its real one. */
     public Optional<String> advertise = Optional.empty();
     /** The description of the topic by this node, if it is outdated. */
@@ -127,7 +131,7 @@ public final class FakeNode {
     }
 
     public String address() {
-        return "127.0.0.1:" + port;
+        return "127.0.0.1:" + port();
     }
 
     /** The address at which the cluster tells its clients to find this node. */
@@ -137,7 +141,7 @@ public final class FakeNode {
 
     public void start() {
         try {
-            server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", port))
+            server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", port()))
                     .sslContext(tls.orElse(null))
                     .addService(new Clusters())
                     .addService(new Topics())
@@ -151,7 +155,6 @@ public final class FakeNode {
                     .maxConcurrentCallsPerConnection(1_024)
                     .build()
                     .start();
-            port = server.getPort();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -169,7 +172,7 @@ public final class FakeNode {
 
     public void restartOnAnotherPort() {
         kill();
-        port = 0;
+        ports.add(ClaimedPort.any());
         start();
     }
 
@@ -180,6 +183,15 @@ public final class FakeNode {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    void close() {
+        kill();
+        ports.forEach(ClaimedPort::close);
+    }
+
+    private int port() {
+        return ports.get(ports.size() - 1).number();
     }
 
     /** Appends and acknowledges all held batches, in order. */

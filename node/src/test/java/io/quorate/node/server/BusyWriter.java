@@ -2,8 +2,8 @@
 package io.quorate.node.server;
 
 import com.google.protobuf.Message;
+import io.quorate.node.testing.Await;
 import io.quorate.v1.LogServiceGrpc;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -36,9 +36,9 @@ final class BusyWriter implements AutoCloseable {
     }
 
     /** Waits until the writer has stopped at all nodes. */
-    Set<String> outcomesWithin(Duration limit) throws Exception {
+    Set<String> outcomes() throws Exception {
         CompletableFuture.allOf(lastOutcomes.toArray(CompletableFuture<?>[]::new))
-                .get(limit.toMillis(), TimeUnit.MILLISECONDS);
+                .get(Await.HANG_SECONDS, TimeUnit.SECONDS);
         return lastOutcomes.stream().map(CompletableFuture::join).collect(Collectors.toSet());
     }
 

@@ -127,7 +127,7 @@ class FaultyNetworkTest {
 
     private static LogServiceGrpc.LogServiceBlockingStub atFollower(TestLog log) {
         return LogServiceGrpc.newBlockingStub(cluster.channel(3 - cluster.leaderOf(log.topic(), 0)))
-                .withDeadlineAfter(30, TimeUnit.SECONDS);
+                .withDeadlineAfter(Await.HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     private static long damagedFrames(int node) {

@@ -123,7 +123,7 @@ class LargestBatchTest {
 
         try {
             ByteString read = LogServiceGrpc.newBlockingStub(asGrpcMakesIt)
-                    .withDeadlineAfter(30, TimeUnit.SECONDS)
+                    .withDeadlineAfter(Await.HANG_SECONDS, TimeUnit.SECONDS)
                     .read(ReadRequest.newBuilder().setTopic(TOPIC).build())
                     .next()
                     .getBatches(0)

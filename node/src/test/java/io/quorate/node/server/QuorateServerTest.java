@@ -130,7 +130,7 @@ class QuorateServerTest {
         cluster.start(2);
         cluster.start(3);
 
-        assertTrue(cluster.server(1).awaitReady(Duration.ofSeconds(20)));
+        assertTrue(cluster.server(1).awaitReady(Duration.ofSeconds(Await.HANG_SECONDS)));
     }
 
     @Test
@@ -144,7 +144,7 @@ class QuorateServerTest {
 
         cluster.start(2);
         cluster.start(3);
-        assertTrue(cluster.server(1).awaitReady(Duration.ofSeconds(20)));
+        assertTrue(cluster.server(1).awaitReady(Duration.ofSeconds(Await.HANG_SECONDS)));
         Await.until("readiness", () -> health(1, LogServiceGrpc.SERVICE_NAME) == ServingStatus.SERVING);
     }
 

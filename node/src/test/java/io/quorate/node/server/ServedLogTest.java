@@ -213,7 +213,7 @@ class ServedLogTest {
     void reflection() {
         AtomicReference<ServerReflectionResponse> answer = new AtomicReference<>();
         StreamObserver<ServerReflectionRequest> requests = ServerReflectionGrpc.newStub(log.leader())
-                .withDeadlineAfter(30, TimeUnit.SECONDS)
+                .withDeadlineAfter(Await.HANG_SECONDS, TimeUnit.SECONDS)
                 .serverReflectionInfo(new StreamObserver<>() {
                     @Override
                     public void onNext(ServerReflectionResponse response) {

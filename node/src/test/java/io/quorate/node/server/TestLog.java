@@ -31,7 +31,7 @@ record TestLog(ServerCluster cluster, String topic) {
     }
 
     LogServiceGrpc.LogServiceBlockingStub stub() {
-        return LogServiceGrpc.newBlockingStub(leader()).withDeadlineAfter(30, TimeUnit.SECONDS);
+        return LogServiceGrpc.newBlockingStub(leader()).withDeadlineAfter(Await.HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     AppendRequest plain(String... values) {

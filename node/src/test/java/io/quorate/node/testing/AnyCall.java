@@ -46,7 +46,7 @@ public record AnyCall(Status status, Metadata trailers) {
         CompletableFuture<AnyCall> end = new CompletableFuture<>();
         ClientCall<Message, Message> call = channel.newCall(
                 (MethodDescriptor<Message, Message>) method,
-                CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS));
+                CallOptions.DEFAULT.withDeadlineAfter(Await.HANG_SECONDS, TimeUnit.SECONDS));
         call.start(
                 new ClientCall.Listener<>() {
                     @Override

@@ -45,7 +45,7 @@ public final class HealthPort implements AutoCloseable {
     public static Status ask(Channel channel) {
         try {
             HealthGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(20, TimeUnit.SECONDS)
+                    .withDeadlineAfter(Await.HANG_SECONDS, TimeUnit.SECONDS)
                     .check(HealthCheckRequest.getDefaultInstance());
             return Status.OK;
         } catch (StatusRuntimeException failed) {
@@ -56,7 +56,7 @@ public final class HealthPort implements AutoCloseable {
     /** Opens a stream, and waits for its first message. */
     public static Iterator<HealthCheckResponse> watch(Channel channel) {
         Iterator<HealthCheckResponse> stream = HealthGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(20, TimeUnit.SECONDS)
+                .withDeadlineAfter(Await.HANG_SECONDS, TimeUnit.SECONDS)
                 .watch(HealthCheckRequest.getDefaultInstance());
         stream.next();
         return stream;

@@ -13,7 +13,6 @@ import java.util.concurrent.TimeUnit;
  * never expire.
  */
 public final class QueuedLoop implements EventLoop {
-    private static final long PATIENCE_SECONDS = 20;
 
     private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
     private final Clock clock;
@@ -68,9 +67,9 @@ public final class QueuedLoop implements EventLoop {
     /** Runs the next task. If there is none, waits for another thread to submit one. */
     public void awaitNext() {
         try {
-            Runnable task = tasks.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            Runnable task = tasks.poll(Await.HANG_SECONDS, TimeUnit.SECONDS);
             if (task == null) {
-                throw new AssertionError("no task within " + PATIENCE_SECONDS + " s");
+                throw new AssertionError("no task within " + Await.HANG_SECONDS + " s");
             }
             task.run();
         } catch (InterruptedException stop) {

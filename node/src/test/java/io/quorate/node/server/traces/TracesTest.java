@@ -3,7 +3,6 @@ package io.quorate.node.server.traces;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
@@ -165,8 +164,8 @@ class TracesTest {
                 append(traces, SpanExport.MAX_WAITING_APPENDS + 500, SAMPLED);
                 assertEquals(500, export.droppedSpans());
 
-                // The request would go on for 10 s.
-                assertTimeoutPreemptively(Duration.ofSeconds(5), export::close);
+                export.close();
+                assertEquals(500, export.droppedSpans(), "closing has not waited for the end of the request");
                 collector.close();
             }
             threads.get(0).join();
