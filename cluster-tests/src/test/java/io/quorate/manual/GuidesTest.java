@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the code blocks of all pages for users on one cluster. A block that cannot run here has {@code <!-- not run: the reason
- * -->} in the line above it.
+ * -->} in the line above it. {@code -Dguides.pages=REGEX} chooses pages by their file names.
  */
 @Tag("guides")
 @DisplayName("The guides")
@@ -101,7 +101,9 @@ class GuidesTest {
     Stream<DynamicContainer> guides() {
         // The README comes last, because it leaves a node dead.
         Stream<Path> others = Pages.forUsers().stream().filter(page -> !page.equals(TUTORIAL) && !page.equals(README));
-        return Stream.concat(others, Stream.of(README)).map(GuidesTest::blocksOf);
+        return Stream.concat(others, Stream.of(README))
+                .filter(page -> page.getFileName().toString().matches(System.getProperty("guides.pages", ".*")))
+                .map(GuidesTest::blocksOf);
     }
 
     private static DynamicContainer blocksOf(Path page) {

@@ -4,8 +4,8 @@ package io.quorate.kafka.apps;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.quorate.client.Tls;
 import io.quorate.kafka.clients.Driver;
-import io.quorate.kafka.clients.Programs;
 import io.quorate.live.ShippedLauncher;
 import io.quorate.manual.CodeBlock;
 import io.quorate.testkit.TestCluster;
@@ -17,36 +17,35 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Runs the commands of the guide for moving in a shell. Only the addresses of the two clusters differ from the page. */
+/** Runs the blocks of the guide for moving. Only the addresses of the two clusters differ from the page. */
 final class MovingGuide {
     private static final Path PAGE = Path.of("../docs/guides/kafka.md");
 
     /** The default of the command line, times the factor that all time limits get on a busy machine. */
     private static final int TIMEOUT_SECONDS = 10 * Integer.getInteger("live.patience", 1);
 
-    private final List<CodeBlock> blocks = CodeBlock.of(PAGE).stream()
-            .filter(block -> block.language().equals("sh"))
-            .toList();
-    private final List<CodeBlock> notRun = new ArrayList<>(blocks);
+    private final List<CodeBlock> blocks;
+    private final List<CodeBlock> notRun;
     private final Path directory;
     private final Path bin;
     private final String kafka;
     private final TestCluster quorate;
 
-    MovingGuide(Path directory, String kafka, TestCluster quorate) throws IOException {
+    /** Takes the blocks that the page leaves to this suite. */
+    MovingGuide(String suite, Path directory, String kafka, TestCluster quorate) throws IOException {
         this.directory = directory;
         this.kafka = kafka;
         this.quorate = quorate;
+        blocks = CodeBlock.of(PAGE).stream()
+                .filter(block -> block.notRun().orElse("").contains("the suite " + suite + " runs it"))
+                .toList();
+        notRun = new ArrayList<>(blocks);
         bin = Files.createDirectory(directory.resolve("bin"));
         script("quorate", List.of(ShippedLauncher.in(directory).toString()), "--timeout=" + TIMEOUT_SECONDS + "s");
-        // Maven Central has Kafka's programs, but not the scripts that start them.
-        script(
-                "connect-mirror-maker.sh",
-                Programs.java("kafka-connect", "org.apache.kafka.connect.mirror.MirrorMaker"));
-        script("kafka-get-offsets.sh", Programs.java("kafka-tools", "org.apache.kafka.tools.GetOffsetShell"));
     }
 
-    private void script(String name, List<String> command, String... lastOptions) throws IOException {
+    /** Puts a command on the path of the blocks. */
+    void script(String name, List<String> command, String... lastOptions) throws IOException {
         String words = command.stream().map(word -> "'" + word + "'").collect(Collectors.joining(" "));
         Files.writeString(
                 bin.resolve(name), "#!/bin/sh\nexec " + words + " \"$@\" " + String.join(" ", lastOptions) + "\n");
@@ -65,18 +64,30 @@ final class MovingGuide {
                 .replace("kafka-1.example:9092", kafka)
                 .replace("log-1.example:9092,log-2.example:9092,log-3.example:9092", quorate.kafkaAddress());
         assertFalse(commands.contains(".example"), commands);
-        return Driver.inProcess(List.of(
+        List<String> command = new ArrayList<>(List.of(
                 "env",
                 "--chdir=" + directory,
                 "PATH=" + bin + ":" + System.getenv("PATH"),
                 "JAVA_HOME=" + System.getProperty("java.home"),
                 "QUORATE_BOOTSTRAP=" + quorate.uri(),
-                "QUORATE_CDS=off",
-                "bash",
-                "-euo",
-                "pipefail",
-                "-c",
-                commands));
+                "QUORATE_CDS=off"));
+        command.addAll(loginOfAdministrator());
+        command.addAll(
+                found.get(0).language().equals("python")
+                        ? List.of("python", "-c", commands)
+                        : List.of("bash", "-euo", "pipefail", "-c", commands));
+        return Driver.inProcess(command);
+    }
+
+    private List<String> loginOfAdministrator() {
+        if (quorate.clientConfig().tls().isEmpty()) {
+            return List.of();
+        }
+        Tls tls = quorate.clientConfig("admin").tls().orElseThrow();
+        return List.of(
+                "QUORATE_CA_FILE=" + tls.caFile().orElseThrow(),
+                "QUORATE_CERT_FILE=" + tls.identity().orElseThrow().certFile(),
+                "QUORATE_KEY_FILE=" + tls.identity().orElseThrow().keyFile());
     }
 
     /** Runs a block to its end, and returns the lines that it has printed. It must succeed. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.kafka.clients.Count;
 import io.quorate.kafka.clients.Driver;
+import io.quorate.kafka.clients.Programs;
 import io.quorate.kafka.clients.Seen;
 import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
@@ -62,7 +63,12 @@ class MovingTest {
         List<Seen> billing = new ArrayList<>();
         List<Seen> shipping = new ArrayList<>();
         try (KafkaBroker broker = new KafkaBroker(directory)) {
-            MovingGuide guide = new MovingGuide(directory, broker.address(), cluster);
+            MovingGuide guide = new MovingGuide("kafka-apps", directory, broker.address(), cluster);
+            // Maven Central has Kafka's programs, but not the scripts that start them.
+            guide.script(
+                    "connect-mirror-maker.sh",
+                    Programs.java("kafka-connect", "org.apache.kafka.connect.mirror.MirrorMaker"));
+            guide.script("kafka-get-offsets.sh", Programs.java("kafka-tools", "org.apache.kafka.tools.GetOffsetShell"));
             JavaClients kafka = new JavaClients(broker.address());
             guide.run("quorate explain --kafka");
             guide.run("cat > mm2.properties");

@@ -32,7 +32,9 @@ final class OpenApi {
     private static final String IDEMPOTENCY_KEY =
             "A retry with the same key stores no record twice. It has 1 to 255 ASCII characters, and may also be sent as"
                     + " X-Idempotency-Key. Other records under the same key get status 422. That comparison ignores"
-                    + " timestamps, trimmed records and those that you may not read, and accepts the beginning of the first request.";
+                    + " timestamps, trimmed records and those that you may not read, and accepts the beginning of the first request."
+                    + " A partition forgets old keys. With `triedSinceOffset`, its high-water mark before the first attempt, it"
+                    + " refuses a retry that is too late, instead of storing it again.";
     private static final String LINES =
             "One record per line, as many as the header Quorate-Record-Count says. Quorate-Low-Watermark,"
                     + " Quorate-High-Watermark and Quorate-Group-Id describe the partition. After a failure the last line is"
