@@ -50,8 +50,14 @@ class MovedClientsTest {
         try (KafkaProducer<String, String> java =
                         new JavaClients(cluster.kafkaAddress()).producer(settingsIn(directory));
                 Producer own = cluster.client().producer(TOPIC, ProducerConfig.DEFAULT)) {
-            assertEquals(1, java.send(new ProducerRecord<>(TOPIC, KEY, "3 pears")).get().offset());
-            assertEquals(2, own.send(LogRecord.of(KEY.getBytes(UTF_8), "1 plum".getBytes(UTF_8))).join().offset());
+            assertEquals(
+                    1,
+                    java.send(new ProducerRecord<>(TOPIC, KEY, "3 pears")).get().offset());
+            assertEquals(
+                    2,
+                    own.send(LogRecord.of(KEY.getBytes(UTF_8), "1 plum".getBytes(UTF_8)))
+                            .join()
+                            .offset());
         }
         assertEquals(List.of(), guide.notRun());
     }
