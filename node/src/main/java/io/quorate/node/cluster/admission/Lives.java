@@ -69,18 +69,18 @@ public final class Lives {
     }
 
     /**
-     * Takes over the life of the peer that admits this node.
+     * Takes over the life of the peer that admits this node. It waits while that life is tentative: the peer may be the
+     * only one that was adopted, and this node would then stop the whole cluster.
      *
      * @param onWritten runs when a write was necessary, and has succeeded
      * @return whether the life is durable already, so that the admission may be recorded
      */
     public boolean enter(Life life, Runnable onWritten) {
         if (life.id() != own.id() || supersededBy().isPresent()) {
-            change(
-                    StoredLife.newBuilder()
-                            .setLife(LifeCodec.encode(life.established()))
-                            .build(),
-                    onWritten);
+            if (life.tentative()) {
+                return false;
+            }
+            change(StoredLife.newBuilder().setLife(LifeCodec.encode(life)).build(), onWritten);
         }
         return durable.equals(latest);
     }
