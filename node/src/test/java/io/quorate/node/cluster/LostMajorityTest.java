@@ -33,6 +33,7 @@ import io.quorate.node.cluster.recovery.Recovery;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
@@ -958,6 +959,49 @@ class LostMajorityTest {
             cluster.node(node).start();
         }
         cluster.awaitReady();
+    }
+
+    @Test
+    @DisplayName("vouches for no record of a restored copy that has not served, since older copies may have gone on")
+    void restoredCopyOfUnknownFate() {
+        start(3);
+        List<SimulatedDisk> backups = new ArrayList<>(backups());
+        appendSealed();
+        backups.set(2, cluster.node(3).backup());
+        stopAll();
+        restore(backups, 1, 2);
+        awaitClocks();
+        append("other");
+        stopAll();
+        cluster.node(3).restore(backups.get(2).copy(3));
+        cluster.node(3).adopt();
+
+        assertSays(plan(1, 2), "orders/0: may lack records from offset 0; it keeps offsets 0 to 9, which are not known to be committed");
+    }
+
+    @Test
+    @DisplayName("lets no node join through a single adopted one, whose life would then stop all others")
+    void joinsBesideAdoptedNode() {
+        start(3);
+        cluster.change(new ClusterChange.AddNode(4, "peer-4:75")).value();
+        VirtualNode joining = cluster.prepare(4);
+        cluster.network().drop((from, message) -> message instanceof PeerMessage.Standing);
+        joining.start();
+        cluster.run(3_000);
+        cluster.node(1).kill();
+        cluster.node(2).kill();
+        cluster.node(2).adopt();
+        cluster.node(2).start();
+        // Only the adopted node can tell the new one of its admission.
+        cluster.network().drop((from, message) -> message instanceof PeerMessage.Standing && from.value() != 2);
+        cluster.run(5_000);
+
+        cluster.network().drop((from, message) -> false);
+        cluster.node(1).start();
+
+        cluster.awaitReady();
+        awaitClocks();
+        append("c");
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.quorate.logstore.Snapshot;
 import io.quorate.logstore.Stamp;
 import io.quorate.logstore.Stamps;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.TopicState;
@@ -179,7 +180,10 @@ final class Survey {
         }
         SurveyedLog.Builder log = intactPart(store, damage);
         long covered = store.latestSnapshot().map(Snapshot::nextOffset).orElse(0L);
-        log.setCommittedOffset(Math.min(log.getNextOffset(), Math.max(covered, committed.getOrDefault(groupId, 0L))));
+        if (!mayBeGivenUp(store)) {
+            log.setCommittedOffset(
+                    Math.min(log.getNextOffset(), Math.max(covered, committed.getOrDefault(groupId, 0L))));
+        }
         // The first leader after a plan has a higher term.
         Optional<PlannedGroup> unserved = Optional.ofNullable(restarted.get(groupId))
                 .filter(planned -> store.recovered().terms().last().term() <= life.getRestartedIn());
@@ -203,6 +207,13 @@ final class Survey {
             (groupId == REGISTRY ? known.admission() : tenure.current()).ifPresent(log::setTenure);
         }
         return log;
+    }
+
+    /** A restore can go on from older copies. A log shows that it has not only by an entry from after the break. */
+    private boolean mayBeGivenUp(LogStore store) {
+        long generation = life.getLife().getGeneration();
+        return generation != life.getRestartedIn()
+                && Breaks.lieBetween(store.recovered().terms().last().term(), generation);
     }
 
     private LogTenure addContents(long groupId, GroupLog group, SurveyedLog.Builder log) {
