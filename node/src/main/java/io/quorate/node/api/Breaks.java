@@ -38,8 +38,19 @@ public final class Breaks {
      * @param generation the first one after it; if the break is trimmed, the last one that was trimmed
      * @param offset the first one after it
      * @param sinceMillis no record from that offset on was appended earlier
+     * @param doubtedFrom from this offset to the break, a recovery has kept records that may never have been committed
+     * @param keptGeneration that of the last entry before the break; 0 if no record is doubted
      */
-    public record Place(long generation, long offset, long sinceMillis) {}
+    public record Place(long generation, long offset, long sinceMillis, long doubtedFrom, long keptGeneration) {
+        /** A break without doubted records. */
+        public Place(long generation, long offset, long sinceMillis) {
+            this(generation, offset, sinceMillis, offset, 0);
+        }
+
+        public Place doubting(long fromOffset, long lastGeneration) {
+            return fromOffset < offset ? new Place(generation, offset, sinceMillis, fromOffset, lastGeneration) : this;
+        }
+    }
 
     /** The breaks of a partition, as its leader has found them in this generation. */
     public record Found(long groupId, long generation, List<Place> places) {}

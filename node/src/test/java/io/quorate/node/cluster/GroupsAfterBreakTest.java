@@ -30,6 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("The offset of a consumer group, when its partition has lost records at a break")
@@ -162,6 +163,64 @@ class GroupsAfterBreakTest {
         assertEquals(
                 List.of((long) KEPT),
                 given.stream().map(OffsetApi.Offset::offset).distinct().toList());
+    }
+
+    @ParameterizedTest(name = "{0} records of the next leader, with a generation: {1}")
+    @CsvSource({"1, false", "1, true", "5, false", "5, true"})
+    @DisplayName("goes back before a kept record of a replaced leader, since it has read another one at that offset")
+    void doubtedRecord(int read, boolean hasGeneration) {
+        TopicPartition copied = cluster.topic("copied");
+        cluster.append(copied, plain("a", "b"));
+        VirtualNode replaced = cutOffLeader(copied);
+        VirtualCluster.send(VirtualCluster.target(replaced, copied), plain("never committed"));
+        cluster.run(2_000);
+        long next = cluster.append(copied, plain("c", "d", "e", "f", "g")).generation;
+        int named = hasGeneration ? (int) next : OffsetApi.NO_EPOCH;
+        group.replace(OffsetApi.Sender.NO_MEMBER, new OffsetApi.Offset(copied, 2 + read, named, ""))
+                .value();
+
+        recoverFrom(replaced);
+
+        assertTrue(fetched() <= 2, () -> "offset " + fetched());
+        group.commit(copied, 3).value();
+        operator.stopAll();
+        replaced.start();
+        cluster.run(3_000);
+        assertEquals(3, fetched());
+    }
+
+    @Test
+    @DisplayName("goes back only to the break if the kept records are of the generation that it has read")
+    void laggingSurvivor() {
+        TopicPartition copied = cluster.topic("copied");
+        int led = (int) cluster.append(copied, plain("a", "b")).generation;
+        cluster.run(200);
+        group.replace(OffsetApi.Sender.NO_MEMBER, new OffsetApi.Offset(copied, SEEN, led, ""))
+                .value();
+
+        recoverFrom(cluster.follower(copied));
+
+        assertEquals(2, fetched());
+    }
+
+    /** The leader's other groups go on. */
+    private VirtualNode cutOffLeader(TopicPartition partition) {
+        VirtualNode leader = cluster.leader(partition);
+        long groupId = VirtualCluster.marks(leader, partition).groupId();
+        cluster.network()
+                .speak((from, to, message) -> message instanceof PeerMessage.ForGroup raft
+                                && raft.groupId() == groupId
+                                && (from.equals(leader.id()) || to.equals(leader.id()))
+                        ? new PeerMessage.SignOfLife()
+                        : message);
+        return leader;
+    }
+
+    private void recoverFrom(VirtualNode survivor) {
+        cluster.run(200);
+        operator.stopAll();
+        cluster.all().stream().filter(node -> node != survivor).forEach(VirtualNode::loseDisk);
+        operator.recover(operator.planFrom(survivor.id().value()), survivor.id().value());
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.TermStarts;
 import java.util.List;
+import java.util.ArrayList;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -191,20 +192,32 @@ public class PartitionLog {
         long nowMillis = replica.context().time().millis();
         long generation = replica.core().term();
         long groupId = replica.name().groupId();
+        long firstOffset = startOffset();
+        Map<Long, Long> termsBefore = new TreeMap<>();
+        starts.keySet().forEach(index -> termsBefore.put(index, terms.termAt(index - 1)));
         offload(
-                store -> new Breaks.Found(
-                        groupId,
-                        generation,
-                        starts.entrySet().stream()
-                                .map(start -> place(
-                                                store,
-                                                start.getValue(),
-                                                start.getValue() == trimmedTerm,
-                                                start.getKey(),
-                                                applied)
-                                        .orElse(new Breaks.Place(start.getValue(), end, nowMillis)))
-                                .toList()),
+                store -> {
+                    List<Breaks.Place> places = new ArrayList<>();
+                    starts.forEach((index, term) -> {
+                        Breaks.Place place = place(store, term, term == trimmedTerm, index, applied)
+                                .orElse(new Breaks.Place(term, end, nowMillis));
+                        places.add(doubtAt(store, index, applied)
+                                .map(doubt -> place.doubting(
+                                        Math.max(firstOffset, doubt.fromOffset()), termsBefore.getOrDefault(index, 0L)))
+                                .orElse(place));
+                    });
+                    return new Breaks.Found(groupId, generation, List.copyOf(places));
+                },
                 answer);
+    }
+
+    /** A recovery appends its doubt as the second entry after the break. Runs on the read thread. */
+    private static Optional<Doubt> doubtAt(LogStore store, long breakIndex, long applied) {
+        return Optional.of(breakIndex + 1)
+                .filter(index -> index <= applied)
+                .map(index -> entry(store, index))
+                .filter(entry -> entry.type() == EntryType.COMMAND)
+                .flatMap(entry -> PartitionCodec.decodeDoubt(entry.payload()));
     }
 
     /** Empty if no record follows. Runs on the read thread. Only the entries of elections and trims come before one. */

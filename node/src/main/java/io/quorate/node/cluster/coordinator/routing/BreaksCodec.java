@@ -48,7 +48,9 @@ final class BreaksCodec {
                     .addBreaksBuilder()
                     .setGeneration(place.generation())
                     .setOffset(place.offset())
-                    .setSinceMs(place.sinceMillis()));
+                    .setSinceMs(place.sinceMillis())
+.setDoubtedRecords(place.offset() - place.doubtedFrom())
+.setKeptGeneration(place.keptGeneration()));
         }
         return response.build();
     }
@@ -60,7 +62,8 @@ final class BreaksCodec {
                         partition.getGeneration(),
                         partition.getBreaksList().stream()
                                 .map(place ->
-                                        new Breaks.Place(place.getGeneration(), place.getOffset(), place.getSinceMs()))
+                                        new Breaks.Place(place.getGeneration(), place.getOffset(), place.getSinceMs())
+.doubting(place.getOffset() - place.getDoubtedRecords(), place.getKeptGeneration()))
                                 .toList()))
                 .toList();
     }

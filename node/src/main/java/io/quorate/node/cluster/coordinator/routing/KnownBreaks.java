@@ -116,16 +116,27 @@ public final class KnownBreaks {
         return stored.timeMillis() < life.get().sinceMillis();
     }
 
-    /** The offset of the first break at which the committer has seen records that are lost; empty if there is none. */
+    /** The first offset at which the committer may have seen a record that is lost; empty if there is none. */
     OptionalLong breakBefore(long partition, StoredOffset stored) {
         Breaks.Found answer = answers.get(partition);
         return answer == null
                 ? OptionalLong.empty()
                 : answer.places().stream()
-                        .filter(found ->
-                                found.offset() < stored.offset() && predates(stored, found, answer.generation()))
-                        .mapToLong(Breaks.Place::offset)
+                        .filter(found -> predates(stored, found, answer.generation()))
+                        .mapToLong(found -> firstLost(stored, found))
+                        .filter(offset -> offset < stored.offset())
                         .min();
+    }
+
+    /**
+     * Doubted records may be those of a replaced leader, and the readers of the next one have seen others there. A commit
+     * without a generation could also be of the doubted records themselves, read after the recovery.
+     */
+    private long firstLost(StoredOffset stored, Breaks.Place found) {
+        boolean mayHaveSeenOthers = stored.leaderEpoch() > 0
+                ? stored.leaderEpoch() > found.keptGeneration()
+                : stored.offset() > found.offset() || isOfEarlierLife(stored);
+        return mayHaveSeenOthers ? found.doubtedFrom() : found.offset();
     }
 
     /**

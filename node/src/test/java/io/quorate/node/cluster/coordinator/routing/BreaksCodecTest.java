@@ -18,7 +18,7 @@ class BreaksCodecTest {
     void bytes() {
         List<Long> partitions = List.of(5L, 200L);
         List<Breaks.Found> found = List.of(
-                new Breaks.Found(200, 132_001_203, List.of(new Breaks.Place(130_000_000, 4, 1_700_000_000_000L))));
+                new Breaks.Found(200, 132_001_203, List.of(new Breaks.Place(130_000_000, 4, 1_700_000_000_000L, 1, 7))));
 
         AskingNode.assertBytesOfCodec(
                 (questions, leader, answer) -> BreaksCodec.ask(questions, leader, partitions, answer),
@@ -28,6 +28,6 @@ class BreaksCodecTest {
                 }),
                 "0c0a0305c801",
                 new Result.Ok<>(found),
-                "010a1808c80110b3dbf83e1a0e0880c9fe3d10041880d095ffbc31");
+                "010a1c08c80110b3dbf83e1a120880c9fe3d10041880d095ffbc3120032807");
     }
 }
