@@ -5,14 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.raft.log.Payload;
+import io.quorate.v1.ClusterStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -21,8 +24,7 @@ class BackupAcrossChangeTest {
     private static final TopicPartition T0 = new TopicPartition("t", 0);
     private static final Payload EARLY = VirtualCluster.plain("early");
 
-    private final VirtualCluster cluster = VirtualCluster.started(3);
-    private final VirtualRecovery operator = new VirtualRecovery(cluster);
+    private VirtualCluster cluster = VirtualCluster.started(3);
     private final Map<Integer, SimulatedDisk> copies = new TreeMap<>();
 
     @ParameterizedTest(name = "the only voter starts first: {0}")
@@ -56,6 +58,38 @@ class BackupAcrossChangeTest {
         assertOneHistory();
     }
 
+    @Test
+    @DisplayName("is under-replicated at once if its copies name a voter that the restored registry has never had")
+    void unknownVoter() {
+        cluster = VirtualCluster.started(5);
+        create(3);
+        moveTo(4, 5, 1);
+        List<VirtualNode> older = cluster.all().subList(0, 3);
+        older.forEach(this::backUp);
+        moveTo(4, 5, 2);
+        moveTo(4, 5, 1);
+        cluster.all().subList(3, 5).forEach(this::backUp);
+        adoptCopies();
+        older.forEach(VirtualNode::start);
+        cluster.run(5_000);
+        older.forEach(VirtualNode::kill);
+
+        InspectedCluster inspected = new InspectedCluster(cluster, "1");
+        cluster.leader(T0);
+
+        assertEquals(
+                "degraded: under-replicated: t/0; everything is served",
+                inspected
+                        .<ClusterStatus>ask(inspected.inspector::status)
+                        .value()
+                        .getSentence());
+    }
+
+    private void moveTo(Integer... nodes) {
+        cluster.change(new ClusterChange.MovePartition("t", 0, List.of(nodes))).value();
+        cluster.run(3_000);
+    }
+
     private void create(int replicas) {
         cluster.create("t", 1, replicas, 0).value();
         cluster.append(T0, EARLY);
@@ -83,18 +117,22 @@ class BackupAcrossChangeTest {
 
     private void backUp(VirtualNode node) {
         cluster.run(1_000);
-        operator.stopCleanly(node);
+        new VirtualRecovery(cluster).stopCleanly(node);
         copies.put(node.id().value(), node.backup());
         node.start();
         cluster.awaitReady();
     }
 
-    private void restore(VirtualNode onlyVoter, boolean isOnlyVoterFirst) {
+    private void adoptCopies() {
         cluster.all().forEach(VirtualNode::kill);
         for (VirtualNode node : cluster.all()) {
             node.restore(copies.get(node.id().value()));
             node.adopt();
         }
+    }
+
+    private void restore(VirtualNode onlyVoter, boolean isOnlyVoterFirst) {
+        adoptCopies();
         (isOnlyVoterFirst ? List.of(onlyVoter) : othersThan(onlyVoter)).forEach(VirtualNode::start);
         runWithOneLeader();
         cluster.all().stream().filter(node -> !node.isUp()).forEach(VirtualNode::start);

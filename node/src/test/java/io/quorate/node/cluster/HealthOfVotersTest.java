@@ -14,6 +14,7 @@ import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.diagnosis.Health;
 import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.node.cluster.report.ViewCodec;
+import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.v1.ClusterStatus;
 import io.quorate.v1.DescribeClusterResponse;
@@ -160,6 +161,26 @@ class HealthOfVotersTest {
                 ClusterSnapshot.of(reported.values(), Set.of(lost.id().value())).metadata();
         assertEquals(4, registry.replicas().size());
         assertFalse(registry.live().contains(lost.id().value()), sentenceOfViews());
+    }
+
+    @Test
+    @DisplayName("names the former voters of the registry until their change is committed")
+    void jointChangeOfRegistry() {
+        VirtualNode leader = cluster.metadataLeader();
+        Replica registry = inspected
+                .reporters
+                .get(leader.id().value())
+                .sources()
+                .orElseThrow()
+                .metadata()
+                .replica();
+        BooleanSupplier isJoint = () -> registry.core().membership().isJoint();
+        cluster.network().drop((from, message) -> isFor(0, message) && isJoint.getAsBoolean());
+        cluster.change(new ClusterChange.AddNode(4, "peer-4:75")).value();
+        cluster.prepare(4).start();
+        cluster.await("the joint entry", isJoint);
+
+        assertEquals(List.of(1, 2, 3), leader.api().view().metadata().voters());
     }
 
     private void withhold(TopicPartition partition, VirtualNode follower) {

@@ -14,10 +14,11 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Three virtual nodes that report to each other. The test asks node 1, and can hold up that node's worker. */
 final class InspectedCluster {
-    final VirtualCluster cluster = new VirtualCluster(3);
+    final VirtualCluster cluster;
     final Map<Integer, Reporter> reporters = new TreeMap<>();
     final Inspector inspector;
 
@@ -35,14 +36,22 @@ final class InspectedCluster {
 
     /** @param versionOfThird is part of each report of node 3 */
     InspectedCluster(String versionOfThird) {
+        this(new VirtualCluster(3), versionOfThird);
+    }
+
+    /** Starts the nodes of a cluster, all of which are down. */
+    InspectedCluster(VirtualCluster cluster, String versionOfThird) {
+        this.cluster = cluster;
         for (VirtualNode node : cluster.all()) {
             int id = node.id().value();
-            node.onAdmitted = sources -> reporters.get(id).attach(id == 1 ? withdrawable(sources) : sources);
-            node.start();
             Reporter.Program program = new Reporter.Program(id == 3 ? versionOfThird : "1", "", List.of());
-            reporters.put(
-                    id,
-                    new Reporter(loopOf(node), node::api, new Load(node.loop().clock()), program));
+            Function<Integer, Reporter> create = first ->
+                    new Reporter(loopOf(node), node::api, new Load(node.loop().clock()), program);
+            // A node that was admitted before is so again while it starts.
+            node.onAdmitted =
+                    sources -> reporters.computeIfAbsent(id, create).attach(id == 1 ? withdrawable(sources) : sources);
+            node.start();
+            reporters.computeIfAbsent(id, create);
         }
         cluster.awaitReady();
         GuardedLoop loop = loopOf(cluster.node(1));

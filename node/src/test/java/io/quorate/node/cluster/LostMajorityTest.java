@@ -976,7 +976,9 @@ class LostMajorityTest {
         cluster.node(3).restore(backups.get(2).copy(3));
         cluster.node(3).adopt();
 
-        assertSays(plan(1, 2), "orders/0: may lack records from offset 0; it keeps offsets 0 to 9, which are not known to be committed");
+        assertSays(
+                plan(1, 2),
+                "orders/0: may lack records from offset 0; it keeps offsets 0 to 9, which are not known to be committed");
     }
 
     @Test

@@ -112,7 +112,7 @@ public record ClusterSnapshot(
      * @param topic             empty for the metadata group
      * @param leaderId          0 if there is no leader, or it cannot be reached
      * @param replicas          ids of the nodes with a replica; the registry's learners are left out
-     * @param wantedReplicas    the number that its topic asks for; 0 where the cluster chooses it
+     * @param wantedReplicas    the number that its topic asks for, or the least for the registry; else 0
      * @param live              the replicas that can take part in a quorum
      * @param voters            a replica that still joins has no vote, and one that leaves may still have it
      * @param failures          by node: why its replica has failed
@@ -160,7 +160,9 @@ public record ClusterSnapshot(
         }
 
         public boolean isUnderReplicated() {
-            return live.size() < replicas.size() || hasLeader() && voters.able().size() < replicas.size();
+            // No placement says how many voters the registry of a large cluster is still to get.
+            int wanted = topic.isEmpty() ? Math.max(wantedReplicas, replicas.size()) : replicas.size();
+            return live.size() < wanted || hasLeader() && voters.able().size() < wanted;
         }
 
         /** Whether appends and default reads are served. */
@@ -284,6 +286,7 @@ public record ClusterSnapshot(
 
     private static final class Merge {
         private static final Claim NO_CLAIM = new Claim(0, 0);
+        private static final int FEWEST_SAFE_VOTERS = 3;
 
         private final List<DescribeClusterResponse> answers;
         private final Map<Integer, State> states = new TreeMap<>();
@@ -328,8 +331,12 @@ public record ClusterSnapshot(
         ClusterSnapshot snapshot() {
             DescribeClusterResponse first = answers.get(0);
             Partition nowhere = Partition.getDefaultInstance();
+            long members = first.getNodesList().stream()
+                    .filter(node -> node.getStanding() != NodeStanding.NODE_STANDING_ADDED)
+                    .count();
+            int wanted = members > MetadataLimits.VOTERS ? FEWEST_SAFE_VOTERS : 0;
             GroupView metadata =
-                    group("", nowhere, first.getMetadata().getGroupId(), registryVoters(), 0, metadataClaim());
+                    group("", nowhere, first.getMetadata().getGroupId(), registryVoters(), wanted, metadataClaim());
             List<GroupView> partitions = partitions();
             return new ClusterSnapshot(
                     first.getClusterId(),

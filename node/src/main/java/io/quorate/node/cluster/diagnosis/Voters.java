@@ -56,6 +56,15 @@ public record Voters(List<Integer> all, List<Integer> able) {
         return follower.getLaggingMs() >= LAGGING_MILLIS && follower.getLagEntries() > 0;
     }
 
+    /** The progress of a voter that no node runs. It counts as lagging before its leader has measured that. */
+    public static FollowerProgress neverConfirming(int node) {
+        return FollowerProgress.newBuilder()
+                .setNodeId(node)
+                .setLagEntries(1)
+                .setLaggingMs(LAGGING_MILLIS)
+                .build();
+    }
+
     /** Whether those that are able are a majority, even without the nodes that pass the test. */
     public boolean haveMajorityWithout(Predicate<Integer> isGone) {
         return 2 * able.stream().filter(isGone.negate()).count() > all.size();

@@ -138,6 +138,13 @@ final class Census {
                         : core.membership().voters())
                 .forEach(voter -> group.addVoters(MemberId.node(voter).value()));
         whole.getFollowersList().stream().filter(Voters::lags).forEach(group::addFollowers);
+        // After a restore, a log can name a member that the registry has never had.
+        node.registry().partition(groupId).ifPresent(wanted -> core.membership().voters().stream()
+                .filter(voter -> core.membership().version() >= wanted.placement()
+                        && !voter.equals(core.self())
+                        && !wanted.holders().contains(voter))
+                .forEach(voter -> group.addFollowers(
+                        Voters.neverConfirming(MemberId.node(voter).value()))));
         return hasWantedVoters && group.getFollowersCount() == 0 ? Optional.empty() : Optional.of(group.build());
     }
 

@@ -24,7 +24,11 @@ final class GroupViews {
         RaftCore core = replica.core();
         GroupName name = replica.name();
         List<Integer> voters = new ArrayList<>();
-        for (NodeId voter : core.membership().voters()) {
+        // The registry needs its former voters until their change is committed, and no placement names them.
+        boolean namesFormer =
+                name.equals(GroupName.METADATA) && core.membership().isJoint();
+        for (NodeId voter :
+                namesFormer ? core.membership().outgoing() : core.membership().voters()) {
             voters.add(MemberId.node(voter).value());
         }
         return new ClusterView.GroupView(

@@ -89,6 +89,17 @@ class StatusReportTest {
     }
 
     @Test
+    @DisplayName("is degraded while the registry of a large cluster has only one voter, as after a recovery")
+    void onlyVoter() {
+        cluster(1);
+        List.of(4, 5, 6)
+                .forEach(node -> view(1).addNodesBuilder().setNodeId(node).setState(NodeState.NODE_STATE_UP));
+        view(1).getMetadataBuilder().addVoters(1);
+
+        assertTrue(status().getSentence().contains("under-replicated: metadata"), status().getSentence());
+    }
+
+    @Test
     @DisplayName("stays small when 12,000 replicas have failed, and counts them all")
     void small() {
         cluster(12_000);

@@ -49,8 +49,8 @@ final class BreaksCodec {
                     .setGeneration(place.generation())
                     .setOffset(place.offset())
                     .setSinceMs(place.sinceMillis())
-.setDoubtedRecords(place.offset() - place.doubtedFrom())
-.setKeptGeneration(place.keptGeneration()));
+                    .setDoubtedRecords(place.offset() - place.doubtedFrom())
+                    .setKeptGeneration(place.keptGeneration()));
         }
         return response.build();
     }
@@ -61,9 +61,11 @@ final class BreaksCodec {
                         partition.getGroupId(),
                         partition.getGeneration(),
                         partition.getBreaksList().stream()
-                                .map(place ->
-                                        new Breaks.Place(place.getGeneration(), place.getOffset(), place.getSinceMs())
-.doubting(place.getOffset() - place.getDoubtedRecords(), place.getKeptGeneration()))
+                                .map(place -> new Breaks.Place(
+                                                place.getGeneration(), place.getOffset(), place.getSinceMs())
+                                        .doubting(
+                                                place.getOffset() - place.getDoubtedRecords(),
+                                                place.getKeptGeneration()))
                                 .toList()))
                 .toList();
     }

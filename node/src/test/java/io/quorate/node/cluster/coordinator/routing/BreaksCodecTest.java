@@ -17,8 +17,8 @@ class BreaksCodecTest {
     @DisplayName("has the bytes of level 3, and so has its answer")
     void bytes() {
         List<Long> partitions = List.of(5L, 200L);
-        List<Breaks.Found> found = List.of(
-                new Breaks.Found(200, 132_001_203, List.of(new Breaks.Place(130_000_000, 4, 1_700_000_000_000L, 1, 7))));
+        List<Breaks.Found> found = List.of(new Breaks.Found(
+                200, 132_001_203, List.of(new Breaks.Place(130_000_000, 4, 1_700_000_000_000L, 1, 7))));
 
         AskingNode.assertBytesOfCodec(
                 (questions, leader, answer) -> BreaksCodec.ask(questions, leader, partitions, answer),
