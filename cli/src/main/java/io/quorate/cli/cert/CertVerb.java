@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "cert",
         header = "Create a private authority, and certificates for nodes and users.",
-        description = "It works on files, without a cluster. See docs/guides/tls.md.")
+        description = "It works on files, without a cluster. See docs/guides/security.md and docs/guides/tls.md.")
 public final class CertVerb extends Verb {
     private CertVerb(CliContext context) {
         super(context);

@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * All actions, with the rights that they need (docs/guides/security.md). Names are passed as the client has sent them:
+ * All actions, with the rights that they need (docs/reference/rights.md). Names are passed as the client has sent them:
  * a caller without the right must not learn whether they are valid.
  */
 public final class Actions {

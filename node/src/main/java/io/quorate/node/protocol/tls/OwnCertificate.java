@@ -81,7 +81,7 @@ final class OwnCertificate {
         chain.flaws(now).stream()
                 .filter(flaw -> !now.isAfter(Certificates.endOf(flaw.certificate())))
                 .forEach(flaw -> warnings.add("tls.cert_file has a flaw that OpenSSL and tls.strict refuse: "
-                        + flaw.text() + "; issue a new certificate (docs/guides/tls.md)"));
+                        + flaw.text() + "; issue a new certificate (docs/guides/tls.md#flaws)"));
         authorities.warningOfEnd("tls.ca_file", chain.trusted(), now).ifPresent(warnings::add);
         return warnings;
     }

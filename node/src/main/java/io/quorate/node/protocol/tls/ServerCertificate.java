@@ -60,7 +60,7 @@ final class ServerCertificate {
                     + "; clients refuse this node from then on, so have its authority renew it");
         }
         flaws().forEach(flaw -> warnings.add("tls.client_cert_file has a flaw that OpenSSL and tls.strict refuse: "
-                + flaw.text() + "; issue a new certificate (docs/guides/tls.md)"));
+                + flaw.text() + "; issue a new certificate (docs/guides/tls.md#flaws)"));
         return warnings;
     }
 

@@ -34,8 +34,9 @@ record SecurityReport(
         tlsProblems(ports).forEach(problem -> warnings.add(ofNode(problem)));
         if (open && ports.beyondLoopback()) {
             warnings.add(
-                    ofNode("listens beyond loopback and asks for no login, so any caller can read, write and delete;"
-                            + " create users and run 'quorate security enable' (docs/guides/security.md)"));
+                    ofNode(
+                            "listens beyond loopback and asks for no login, so any caller can read, write and delete;"
+                                    + " create users and run 'quorate security enable' (docs/guides/security.md#secure-a-running-cluster)"));
         } else if (open && setup.firstAdministrator().isPresent()) {
             warnings.add(ofNode("has auth.admin_file, but security is not on; run 'quorate security enable'"));
         }
@@ -56,7 +57,7 @@ record SecurityReport(
         List<String> problems = new ArrayList<>();
         if (ports.exposedWithoutTls()) {
             problems.add("listens beyond loopback and accepts plain text, so the network can read the data and pose as"
-                    + " a node; set tls.mode to require (docs/guides/tls.md)");
+                    + " a node; set tls.mode to require (docs/guides/tls.md#change-a-running-cluster-to-tls)");
         }
         if (!ports.tlsTrouble().isEmpty()) {
             problems.add("keeps its previous TLS files: " + ports.tlsTrouble());
@@ -67,7 +68,7 @@ record SecurityReport(
                 problems.add(
                         ports.authorityExpiresFirst()
                                 ? "has a certificate whose authority " + end
-                                        + "; renew it in tls.ca_file (docs/guides/tls.md)"
+                                        + "; renew it in tls.ca_file (docs/guides/tls.md#renew-certificates)"
                                 : "has a certificate that " + end + "; replace tls.cert_file and tls.key_file"
                                         + ", unless another warning names tls.client_cert_file");
             }
