@@ -3,15 +3,13 @@ package io.quorate.manual.reference;
 
 import static io.quorate.manual.reference.Markdown.code;
 import static java.util.Objects.requireNonNull;
-import static java.util.stream.Collectors.counting;
-import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
 
 import io.quorate.cli.AllVerbs;
 import io.quorate.cli.base.ExitCode;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,8 +23,11 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 
 /** Writes the help of all verbs, so that each option is described once. */
 final class Commands {
-    /** An option that more verbs than this have is a common one. */
-    private static final int MAX_VERBS_OF_OWN_OPTION = 20;
+    /** An option below this many top-level verbs is described among the common ones. */
+    private static final int SECTIONS_OF_COMMON_OPTION = 3;
+
+    /** A synopsis leaves out an option that this many verbs have. */
+    private static final int VERBS_OF_IMPLIED_OPTION = 20;
 
     /** Two verbs have the same option if it is written and described alike. */
     private record Argument(String name, String usage, String description) {
@@ -45,17 +46,32 @@ final class Commands {
     }
 
     private final CommandSpec root = AllVerbs.model();
-    private final List<Argument> common = new ArrayList<>();
+
+    /** The verbs that have each option, in the order of the help. */
+    private final Map<Argument, List<CommandSpec>> verbsWith = new LinkedHashMap<>();
 
     Commands() {
-        withDescendants(root)
-                .flatMap(Commands::options)
-                .collect(groupingBy(Argument::of, LinkedHashMap::new, counting()))
-                .forEach((option, verbs) -> {
-                    if (verbs > MAX_VERBS_OF_OWN_OPTION) {
-                        common.add(option);
-                    }
-                });
+        children(root).flatMap(Commands::withDescendants).forEach(verb -> options(verb)
+                .forEach(option -> verbsWith
+                        .computeIfAbsent(Argument.of(option), first -> new ArrayList<>())
+                        .add(verb)));
+    }
+
+    private boolean isCommon(Argument option) {
+        return verbsWith.get(option).stream()
+                        .map(Commands::sectionOf)
+                        .distinct()
+                        .count()
+                >= SECTIONS_OF_COMMON_OPTION;
+    }
+
+    private boolean isImplied(Argument option) {
+        return isCommon(option) && verbsWith.get(option).size() >= VERBS_OF_IMPLIED_OPTION;
+    }
+
+    /** The verb below which an option is described, unless it is a common one. */
+    private String homeOf(Argument option) {
+        return nameOf(verbsWith.get(option).get(0));
     }
 
     private static Stream<CommandSpec> children(CommandSpec verb) {
@@ -84,7 +100,10 @@ final class Commands {
     String commonOptions() {
         return Markdown.table(
                 List.of("option", "meaning"),
-                common.stream().map(option -> List.of(code(option.usage()), option.description())));
+                verbsWith.keySet().stream()
+                        .filter(this::isCommon)
+                        .sorted(Comparator.comparing(option -> !isImplied(option)))
+                        .map(option -> List.of(code(option.usage()), option.description())));
     }
 
     String index() {
@@ -94,13 +113,12 @@ final class Commands {
     }
 
     String verbs() {
-        Map<Argument, String> describedAt = new HashMap<>();
         List<String> blocks = new ArrayList<>();
         children(root).forEach(top -> {
             blocks.add("### " + top.name());
             withDescendants(top).forEach(verb -> {
                 blocks.add(summary(verb));
-                blocks.add(String.join("\n", arguments(verb, describedAt)));
+                blocks.add(String.join("\n", arguments(verb)));
             });
         });
         return blocks.stream().filter(block -> !block.isEmpty()).collect(joining("\n\n"));
@@ -110,53 +128,64 @@ final class Commands {
         return verb.qualifiedName().substring(verb.root().name().length() + 1);
     }
 
+    private static String sectionOf(CommandSpec verb) {
+        return nameOf(verb).split(" ", 0)[0];
+    }
+
     private String summary(CommandSpec verb) {
         String help = Markdown.ofPlain(
                 Stream.of(verb.usageMessage().header(), verb.usageMessage().description())
                         .flatMap(Stream::of)
                         .map(line -> line.replace("%n", " ").replace("%%", "%"))
                         .collect(joining(" ")));
-        boolean onlyGroups = !verb.subcommands().isEmpty()
-                && verb.args().stream().map(Argument::of).allMatch(common::contains);
+        boolean onlyGroups =
+                !verb.subcommands().isEmpty() && options(verb).map(Argument::of).allMatch(this::isImplied);
         return onlyGroups ? help : "**" + code(synopsis(verb)) + "** " + help;
     }
 
-    private static String synopsis(CommandSpec verb) {
-        StringBuilder line = new StringBuilder(nameOf(verb));
+    /** Has the parameters, the required options, and the options that are common or described earlier in the section. */
+    private String synopsis(CommandSpec verb) {
+        List<String> words = new ArrayList<>(List.of(nameOf(verb)));
         for (PositionalParamSpec parameter : verb.positionalParameters()) {
             String label = parameter.paramLabel() + (parameter.arity().max() > 1 ? "..." : "");
-            line.append(' ').append(parameter.arity().min() == 0 ? "[" + label + "]" : label);
+            words.add(parameter.arity().min() == 0 ? "[" + label + "]" : label);
         }
         options(verb)
                 .filter(option -> option.required() && option.group() == null)
-                .forEach(option -> line.append(' ')
-                        .append(option.longestName())
-                        .append(' ')
-                        .append(option.paramLabel()));
-        return line.toString();
+                .forEach(option -> words.add(option.longestName() + " " + option.paramLabel()));
+        options(verb)
+                .filter(option -> !option.required() || option.group() != null)
+                .map(Argument::of)
+                .filter(option -> isCommon(option) ? !isImplied(option) : isEarlierInSection(option, verb))
+                .forEach(option -> words.add("[" + option.name() + "]"));
+        return String.join(" ", words);
     }
 
-    /** @param describedAt the verb under which each option has been described; this verb's new options are added */
-    private List<String> arguments(CommandSpec verb, Map<Argument, String> describedAt) {
+    private boolean isEarlierInSection(Argument option, CommandSpec verb) {
+        return !homeOf(option).equals(nameOf(verb))
+                && sectionOf(verbsWith.get(option).get(0)).equals(sectionOf(verb));
+    }
+
+    private List<String> arguments(CommandSpec verb) {
         List<String> items = new ArrayList<>();
         verb.positionalParameters().stream()
                 .map(Argument::of)
                 .filter(parameter -> !parameter.description().isEmpty())
                 .forEach(parameter -> items.add(item(parameter)));
-        Map<String, List<String>> earlier = new LinkedHashMap<>();
+        Map<String, List<String>> elsewhere = new LinkedHashMap<>();
         options(verb)
                 .map(Argument::of)
-                .filter(option -> !common.contains(option))
+                .filter(option -> !isCommon(option) && !isEarlierInSection(option, verb))
                 .forEach(option -> {
-                    String other = describedAt.putIfAbsent(option, nameOf(verb));
-                    if (other == null) {
+                    if (homeOf(option).equals(nameOf(verb))) {
                         items.add(item(option));
                     } else {
-                        earlier.computeIfAbsent(other, first -> new ArrayList<>())
+                        elsewhere
+                                .computeIfAbsent(homeOf(option), first -> new ArrayList<>())
                                 .add(option.name());
                     }
                 });
-        earlier.forEach(
+        elsewhere.forEach(
                 (other, names) -> items.add("- " + Markdown.codes(names.stream()) + ": as for " + code(other) + "."));
         return items;
     }

@@ -12,9 +12,15 @@ import java.util.stream.Stream;
 final class Markdown {
     private static final String PAGE = "docs/([a-z/-]+\\.md(?:#[a-z0-9-]+)?)";
 
-    /** Options, variables, and names with an underscore or a dot, such as keys and files. */
+    private static final String OPTION = "--[a-z][a-z-]*|-[a-zA-Z]\\b";
+    private static final String VARIABLE = "\\$\\w+";
+    private static final String CHARACTER_CLASS = "\\[A-Z[^]]*]";
+
+    /** A word with an underscore or a dot, such as a key or a file, perhaps with a value. */
+    private static final String IDENTIFIER = "[A-Za-z]\\w*(?:[_.][A-Za-z]\\w*)++(?:=\\w+)?(?![\\w/-])";
+
     private static final String NAME =
-            "(?<![\\w/.$'\"-])(?:--[a-z][a-z-]*|\\$\\w+|[A-Za-z]\\w*(?:[_.][A-Za-z]\\w*)+(?![\\w/:-]))";
+            "(?<![\\w/.$'\"-])(?:" + String.join("|", OPTION, VARIABLE, CHARACTER_CLASS, IDENTIFIER) + ")";
 
     /** Code, a page (group 1), a name (2), or a sign that Markdown would read (3). */
     private static final Pattern PART = Pattern.compile("`[^`]+`|" + PAGE + "|(" + NAME + ")|([\\\\*_<\\[`~&])");
@@ -34,7 +40,7 @@ final class Markdown {
         return PART.matcher(text.strip().replaceAll("\\s+", " ")).replaceAll(part -> {
             String written = part.group();
             if (part.group(1) != null) {
-                written = link(part.group(1).replaceAll(".*/", ""), part.group(1));
+                written = link(part.group(1).replaceAll(".*/|#.*", ""), part.group(1));
             } else if (part.group(2) != null) {
                 written = code(written);
             } else if (part.group(3) != null) {

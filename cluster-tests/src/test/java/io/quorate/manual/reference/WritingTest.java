@@ -41,7 +41,7 @@ class WritingTest {
 
         assertEquals(
                 "| help |\n|---|\n| With `--topic` '\\*' or \\<b>, \\[a\\|b] \\\\t; see `data.dir`, `a_*` and"
-                        + " [tls.md#flaws](../guides/tls.md#flaws). |",
+                        + " [tls.md](../guides/tls.md#flaws). |",
                 Markdown.table(List.of("help"), Stream.of(List.of(Markdown.ofPlain(help)))));
     }
 
