@@ -36,7 +36,12 @@ import picocli.CommandLine.Spec;
             "A line ends with a newline, which is not part of the record; every other byte is.",
             "An empty line is an empty record. Text after the last newline is a record too. It is marked, so that read"
                     + " reproduces the file byte for byte.",
-            "The hash of its key decides the partition of a record. Records without a key go to any partition."
+            "The hash of its key decides the partition of a record. Records without a key go to any partition.",
+            "Every format but lines unpacks gzip, and is checked whole before anything is appended; a pipe is"
+                    + " copied to $TMPDIR for that. CSV is read as RFC 4180 says, and its cells stay text. A file that can"
+                    + " be read in two ways is refused, and the message names the option that decides.",
+            "It ends at the first line that fails, and its hint says how to go on with --only-lines. No partition"
+                    + " stores a line while an earlier one for that partition is missing."
         })
 public final class AppendVerb extends ClientVerb {
     @SuppressWarnings("NullAway.Init") // set by picocli
@@ -60,7 +65,8 @@ public final class AppendVerb extends ClientVerb {
     @Option(
             names = "--repartition",
             description =
-                    "With --input json or wide: place records by key. Otherwise each keeps the number of its partition.")
+                    "With --input json or wide: place records by key. Otherwise each keeps the number of its partition,"
+                            + " and the topic needs as many partitions, or one.")
     private boolean repartition;
 
     @Option(
@@ -72,8 +78,9 @@ public final class AppendVerb extends ClientVerb {
     @Option(
             names = "--expect-offset",
             paramLabel = "OFFSET",
-            description = "Append all lines as one batch, and only if the first one gets this offset. Otherwise append"
-                    + " nothing, and exit with code 5.")
+            description =
+                    "Append up to 100,000 lines as one batch, and only if the first one gets this offset. Otherwise append"
+                            + " nothing, and exit with code 5.")
     private @Nullable Long expectedOffset;
 
     @Option(

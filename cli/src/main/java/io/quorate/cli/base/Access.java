@@ -17,7 +17,12 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The way to the nodes, the TLS settings and the login. They come from options, variables, a context or a dev cluster. */
+/**
+ * The way to the nodes, the TLS settings and the login. They come from options, variables, a context or a dev cluster.
+ *
+ * <p>If a stronger source names another user, token or certificate, the whole login of the weaker source is ignored. An
+ * empty option is refused, but an empty variable counts as unset.
+ */
 public final class Access {
     /** A setting. {@code CA_FILE} is the option {@code --ca-file}, and the variable {@code QUORATE_CA_FILE}. */
     public enum Key {

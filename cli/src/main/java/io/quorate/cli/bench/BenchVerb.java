@@ -133,7 +133,8 @@ public final class BenchVerb extends ClientVerb {
 
     @Option(
             names = "--verify",
-            description = "Read everything back and count what is lost, duplicated, reordered, moved or corrupted.")
+            description =
+                    "Read everything back and count what is lost, duplicated, reordered, moved or corrupted. Order counts only with --keys or one partition.")
     private boolean verify;
 
     @Option(

@@ -33,7 +33,10 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "status",
         header = "Show nodes, leaders, generations and the health of the cluster.",
-        description = "Every node is asked for its own view. Exit code 3 if there is a problem, 6 if no node answers.")
+        description = {
+            "Every node is asked for its own view. Exit code 3 if there is a problem, 6 if no node answers.",
+            "Warnings, such as of topics with a single copy, do not change the exit code."
+        })
 public final class StatusVerb extends ClientVerb {
     @Mixin
     private final TableOutput output = new TableOutput();

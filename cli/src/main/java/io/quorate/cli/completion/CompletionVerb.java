@@ -17,8 +17,10 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "completion",
         header = "Print a completion script for your shell.",
-        description =
-                "The script completes verbs, options and files. For topics, partitions and nodes it asks the cluster.",
+        description = {
+            "The script completes verbs, options and files. For topics, partitions and nodes it asks the cluster.",
+            "A release has these scripts in completions/, to be copied into the directory of your shell."
+        },
         footer = {
             "",
             "bash: source <(quorate completion bash)",

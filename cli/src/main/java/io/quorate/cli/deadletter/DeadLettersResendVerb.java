@@ -49,7 +49,10 @@ import picocli.CommandLine.Parameters;
         description = {
             "The group dead-letters.TOPIC notes which letters were sent back, so the next run sends only new ones.",
             "Every group that reads the origin gets each record again, as a new one with the header "
-                    + DeadLetter.RESENT_FOR + "."
+                    + DeadLetter.RESENT_FOR + ".",
+            "To skip letters or send them again, move the group dead-letters.TOPIC with group reset. A letter can"
+                    + " be sent twice after a crash. The origin comes from a letter's headers, so check them with list if"
+                    + " others may write to the topic."
         })
 final class DeadLettersResendVerb extends ClientVerb {
     /** A day less than an unused group is kept, which leaves room for a wrong clock. */

@@ -12,7 +12,8 @@ import picocli.CommandLine.Mixin;
         header = "Run a whole cluster on this machine, and break it.",
         description = {
             "Without a verb: start. Every node is a process of its own, listening on 127.0.0.1 only.",
-            "The other verbs control a running cluster from another terminal."
+            "The other verbs control a running cluster from another terminal.",
+            "Ctrl-C stops all nodes. Their logs are in logs/ of --dir, and the files of --tls in data/tls/."
         })
 public final class DevVerb extends Verb {
     @Mixin

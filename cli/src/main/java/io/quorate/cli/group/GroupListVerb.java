@@ -12,7 +12,11 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(name = "list", aliases = "ls", header = "List all consumer groups.")
+@Command(
+        name = "list",
+        aliases = "ls",
+        header = "List all consumer groups.",
+        description = {"The columns are name, kind, state, members, generation and coordinator."})
 final class GroupListVerb extends ClientVerb {
     @Mixin
     private final TableOutput output = new TableOutput();

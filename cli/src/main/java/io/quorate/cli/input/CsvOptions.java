@@ -42,7 +42,7 @@ final class CsvOptions {
             names = "--escape",
             paramLabel = "backslash|none",
             description = "With backslash, CSV has the escapes of MySQL and PostgreSQL, such as \\\", \\n and \\N."
-                    + " Default: none.")
+                    + " For a file from COPY or INTO OUTFILE, add --quote none and --columns. Default: none.")
     private @Nullable Escape escape;
 
     @Option(

@@ -50,7 +50,8 @@ public final class InputOptions {
     @Option(
             names = "--key-field",
             paramLabel = "NAME",
-            description = "The column of CSV, or the field of JSON such as customer.id, that has the key.")
+            description =
+                    "The column of CSV, or the field of JSON such as customer.id, that has the key. A number becomes a key as it is written, so 7 and 7.0 differ.")
     private @Nullable String keyField;
 
     @Option(names = "--allow-missing-key", description = "With --key-field: a record that lacks it gets no key.")

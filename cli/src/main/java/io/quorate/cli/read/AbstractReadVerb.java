@@ -87,7 +87,8 @@ abstract class AbstractReadVerb extends ClientVerb {
             names = {"-g", "--group"},
             paramLabel = "GROUP",
             description = "Read as a member of this consumer group: go on at its offsets, share the partitions with its"
-                    + " other members, and commit the printed records.")
+                    + " other members, and commit the printed records. --from counts only until the group has an offset."
+                    + " Lines in a pipe count as printed, so use --limit to take an exact number.")
     private @Nullable String group;
 
     AbstractReadVerb(CliContext context) {

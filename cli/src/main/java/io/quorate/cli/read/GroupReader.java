@@ -21,6 +21,10 @@ import java.util.concurrent.TimeUnit;
 /**
  * Prints a topic as a member of a consumer group. A record is committed only after the operating system has taken its
  * line. So a failed write or a kill can repeat lines in the next run, but cannot skip one.
+ *
+ * <p>It commits five times a second, and at the end. After a failed write up to 500 lines come again; after SIGKILL,
+ * all since the last commit. Records that were trimmed or lost, or cannot be decoded, are named on standard error and
+ * skipped.
  */
 final class GroupReader {
     private static final Duration POLL = Duration.ofMillis(100);

@@ -16,7 +16,11 @@ import picocli.CommandLine.Parameters;
         header = "Read records, each followed by a newline.",
         description = {
             "Without --follow, it stops at the current end of the partition.",
-            "Without a partition, it reads all partitions one after another; with --follow, all at once."
+            "Without a partition, it reads all partitions one after another; with --follow, all at once.",
+            "In JSON, a key or value that is not UTF-8 is in keyBase64 or valueBase64. The command applies the"
+                    + " filters itself, so it fetches every record.",
+            "With --follow it waits through outages, and goes on after the last record. Otherwise it ends after"
+                    + " --timeout."
         })
 public final class ReadVerb extends AbstractReadVerb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value

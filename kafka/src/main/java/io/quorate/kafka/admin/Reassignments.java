@@ -36,7 +36,12 @@ import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.On
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Serves AlterPartitionReassignments and ListPartitionReassignments as moves of partitions. Event loop only. */
+/**
+ * Serves AlterPartitionReassignments and ListPartitionReassignments as moves of partitions. Event loop only.
+ *
+ * <p>Cancelling moves a partition back to its earlier nodes, perhaps in another order. A move that has replaced another
+ * one, restores a lost replica or changes the number of replicas may be impossible to cancel.
+ */
 record Reassignments(Protocol.Host host) {
     void alter(Request<AlterPartitionReassignmentsRequestData> request) {
         AlterPartitionReassignmentsResponseData response = new AlterPartitionReassignmentsResponseData()

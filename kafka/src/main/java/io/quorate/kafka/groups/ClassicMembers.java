@@ -31,7 +31,11 @@ import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Serves SyncGroup, Heartbeat and LeaveGroup. */
+/**
+ * Serves SyncGroup, Heartbeat and LeaveGroup.
+ *
+ * <p>LeaveGroup removes only Kafka's members, because Quorate's own would read on until their leases end.
+ */
 final class ClassicMembers {
     private static final int MANY_LEAVE = 3;
 

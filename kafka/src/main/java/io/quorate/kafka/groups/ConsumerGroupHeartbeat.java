@@ -26,7 +26,12 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.TopicPartitions;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Serves ConsumerGroupHeartbeat (KIP-848). */
+/**
+ * Serves ConsumerGroupHeartbeat (KIP-848).
+ *
+ * <p>The assignor is {@code uniform}, or {@code range} if more members ask for that; racks have no effect. The
+ * partitions of a static member wait one session for its next process, which after a crash is refused until then.
+ */
 record ConsumerGroupHeartbeat(TopicIds ids) {
     /** Kafka's default. In this protocol the server chooses the session. */
     private static final int SESSION_MILLIS = 45_000;

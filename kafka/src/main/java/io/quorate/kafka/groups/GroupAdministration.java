@@ -27,7 +27,12 @@ import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Serves ListGroups and DeleteGroups, for groups of both kinds. */
+/**
+ * Serves ListGroups and DeleteGroups, for groups of both kinds.
+ *
+ * <p>A list is refused while any coordinator has no leader, so that no group seems to be gone. Clients ask each broker
+ * for the groups that it coordinates, so a list lacks those whose coordinator has no {@code kafka.listen}.
+ */
 final class GroupAdministration {
     /** As many as a cluster can have. */
     private static final int MAX_GROUPS = 10_000;

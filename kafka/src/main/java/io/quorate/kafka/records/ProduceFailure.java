@@ -10,6 +10,10 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * The error that a producer gets for a batch.
  *
+ * <p>NOT_ENOUGH_REPLICAS means that too few disks have room, or that the node has no contact with a majority. The retry
+ * then gets NOT_LEADER_OR_FOLLOWER, so that the client looks for another leader. After NOT_ENOUGH_REPLICAS_AFTER_APPEND
+ * the batch may be in the log. A batch with MESSAGE_TOO_LARGE has used no sequence.
+ *
  * @param leader where to send the batch instead; {@link Topology.Leader#UNKNOWN} if there is no such hint
  */
 record ProduceFailure(Errors error, String message, Topology.Leader leader) {

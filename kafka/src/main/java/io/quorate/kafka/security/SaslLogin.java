@@ -29,6 +29,9 @@ import org.apache.kafka.common.protocol.Errors;
  * The logins of one connection by SASL. A handshake chooses the mechanism, and one or two messages follow. They come in
  * SaslAuthenticate requests, or as bare frames after version 0 of the handshake. A client whose token expires logs in
  * again on the same connection (KIP-368). Each failure ends the connection. Event loop only.
+ *
+ * <p>Without TLS the node refuses before the client sends its password, and offers only a mechanism whose name says so.
+ * Until security is on, PLAIN and OAUTHBEARER let a client with a wrong secret in, without a login. SCRAM cannot.
  */
 final class SaslLogin {
     /** Clients show the offered mechanisms to their user. Refusing this early keeps the password off the wire. */

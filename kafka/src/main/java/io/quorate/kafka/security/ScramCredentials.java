@@ -27,7 +27,12 @@ import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.DescribeUserScramCredentialsResult;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Serves DescribeUserScramCredentials and AlterUserScramCredentials with the users' passwords. Event loop only. */
+/**
+ * Serves DescribeUserScramCredentials and AlterUserScramCredentials with the users' passwords. Event loop only.
+ *
+ * <p>A credential is a password, which also works with PLAIN, gRPC and HTTP. It replaces each password of the user that
+ * has a record of its mechanism.
+ */
 record ScramCredentials(Protocol.Host host) {
     void describe(Request<DescribeUserScramCredentialsRequestData> request) {
         List<UserName> asked = request.body().users();

@@ -14,7 +14,12 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Shows nodes as Kafka's brokers. A broker's id is the id of its node. Event loop only. */
+/**
+ * Shows nodes as Kafka's brokers. A broker's id is the id of its node. Event loop only.
+ *
+ * <p>The brokers are the nodes with which this node has contact. A node without contact to a majority lists all, so
+ * that clients can leave it.
+ */
 public final class Brokers {
     /** The id of no broker. */
     public static final int NONE = -1;

@@ -37,6 +37,9 @@ import org.slf4j.LoggerFactory;
  * <pre>
  *   catch up with the registry ──► check rights ──► create missing topics ──► wait for elections ──► answer
  * </pre>
+ *
+ * <p>An answer has every change that any node has acknowledged, unless the metadata leader is silent for 250 ms. A
+ * topic is unknown only after that leader has confirmed it; until then it gets LEADER_NOT_AVAILABLE.
  */
 final class Metadata {
     private static final Logger LOG = LoggerFactory.getLogger(Metadata.class);

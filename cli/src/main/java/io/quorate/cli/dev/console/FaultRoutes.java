@@ -30,7 +30,14 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.eclipse.jetty.http.HttpStatus;
 
-/** The routes below /v1/dev. Each answers with the state of the processes and of the writer. */
+/**
+ * The routes below /v1/dev. Each answers with the state of the processes and of the writer.
+ *
+ * <p>{@code POST kill}, {@code pause}, {@code resume}, {@code isolate} and {@code restart} take a {@code nodeId}. They
+ * and {@code heal} act as the verbs with these names, without waiting for elections. {@code kill-leader} takes {@code
+ * topic} and {@code partition}. {@code POST writer} starts a {@link NumberedWriter} with {@code recordsPerSecond}, and
+ * {@code DELETE} stops it.
+ */
 final class FaultRoutes implements Extension {
     private static final String ROOT = "/v1/dev";
     private static final int DEFAULT_RATE = 100;

@@ -22,7 +22,7 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         OUTAGE
     }
 
-    /** The kinds of findings. Their names in lower case with hyphens are stable (docs/reference/cli.md). */
+    /** The kinds of findings. Their names in lower case with hyphens are stable (docs/reference/inspection.md). */
     public enum Cause {
         UNKNOWN_TOPIC,
         UNKNOWN_PARTITION,
@@ -42,8 +42,11 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         REPLICA_QUARANTINED,
         REPLICA_NOT_OPEN,
         NODE_LOST_ITS_DISK,
+        /** No other node hears the node. */
         NODE_DOWN,
+        /** Not all of its peers hear the node. */
         NODE_CUT_OFF,
+        /** Only the other nodes hear the node. */
         NODE_SILENT,
         NODE_NOT_JOINED,
         NODE_NOT_ADMITTED,
@@ -52,8 +55,10 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         NODE_NOT_ASKED,
         UPGRADE_WAITS,
         BUILDS_DIFFER,
+        /** A replica cannot take part, is still being copied, or has lagged for two seconds. */
         UNDER_REPLICATED,
         SINGLE_COPY,
+        /** The loss of a zone would stop something. */
         ZONE_NEEDED,
         NODE_WITHOUT_ZONE,
         FOLLOWER_LAGS,
@@ -63,18 +68,26 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         CLOCKS_LEAPT,
         UNKNOWN_GROUP,
         COORDINATOR_UNAVAILABLE,
+        /** Records wait, and no member reads their topic. */
         NO_MEMBERS,
+        /** A member is not connected, or was not heard for half of its session. */
         MEMBER_SILENT,
+        /** There are more members than partitions. */
         MEMBER_IDLE,
+        /** A member is alive, but a record has waited for 30 s without any commit in its partition. */
         MEMBER_NOT_COMMITTING,
+        /** A classic group waits for a member to join again, or to assign. */
         REBALANCE_WAITS,
         PARTITION_NOT_RELEASED,
+        /** The topic was deleted, the coordinator is at a limit, or the member that assigns has left the partition out. */
         PARTITION_WITHOUT_OWNER,
         PARTITION_UNAVAILABLE,
         OFFSET_TRIMMED,
         OFFSET_BEYOND_END,
+        /** The node has no {@code kafka.listen}. */
         KAFKA_PORT_CLOSED,
         KAFKA_ADDRESS_UNREACHABLE,
+        /** Two nodes advertise the same address. */
         KAFKA_ADDRESS_SHARED,
         KAFKA_ADDRESS_LOOPBACK,
         TLS_FAILED,
