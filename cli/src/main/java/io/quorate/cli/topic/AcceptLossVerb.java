@@ -38,7 +38,9 @@ import picocli.CommandLine.Parameters;
             "If another replica has an intact log that reaches into the destroyed end, the partition goes on from that log"
                     + " instead. New records may then get the offsets of lost ones, and readers are told so.",
             "If two damaged replicas each tell you to begin with the other, stop the one that has trimmed the records, and"
-                    + " name it in --gone. A node in --gone must not return with its old directory."
+                    + " name it in --gone. A node in --gone must not return with its old directory.",
+            "In @groups it gives up commits and changes of members. So stop the members of that partition's"
+                    + " groups first, and check their offsets afterwards."
         })
 final class AcceptLossVerb extends ClientVerb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value
