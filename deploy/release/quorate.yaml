@@ -1,6 +1,7 @@
 # One node of a Quorate cluster: quorate server --config quorate.yaml
 #
-# As it stands this is a cluster of one node for programs on this machine. Every key and its default:
+# As it stands this is a cluster of one node for programs on this machine. Found it once: quorate cluster init quorate-data
+# Every key and its default:
 # quorate server --config quorate.yaml --show-config
 
 cluster:
@@ -18,6 +19,8 @@ cluster:
 node:
   # The id of this node.
   id: 1
+  # On an empty directory, wait for `quorate cluster init` or for the cluster. So a lost disk starts no second cluster.
+  join: true
 
 client:
   # Where programs reach this node. Without the sections tls and auth below, let nobody else reach it.
@@ -27,7 +30,7 @@ client:
   # advertise: log-1.example:7400
 
 data:
-  # An empty directory of this node alone, on a local disk. The systemd unit sets it to /var/lib/quorate.
+  # An empty directory of this node alone, on a local disk. The systemd unit creates /var/lib/quorate for it.
   dir: quorate-data
 
 # Encryption on all ports. `quorate cert` makes the files.

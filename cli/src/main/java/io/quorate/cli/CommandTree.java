@@ -23,6 +23,7 @@ import io.quorate.cli.events.EventsVerb;
 import io.quorate.cli.explain.ExplainVerb;
 import io.quorate.cli.group.GroupVerb;
 import io.quorate.cli.log.LogVerb;
+import io.quorate.cli.nodes.ClusterInitVerb;
 import io.quorate.cli.nodes.ClusterResizeVerb;
 import io.quorate.cli.nodes.ClusterRestartVerb;
 import io.quorate.cli.nodes.NodeVerb;
@@ -122,6 +123,7 @@ final class CommandTree {
         verbs.put("group", GroupVerb::create);
         verbs.put("dead-letters", DeadLettersVerb::create);
         verbs.put("cluster", context -> ClusterVerb.create(context)
+                .addSubcommand(new ClusterInitVerb(context))
                 .addSubcommand(new ClusterRestartVerb(context))
                 .addSubcommand(new ClusterResizeVerb(context)));
         verbs.put("node", NodeVerb::create);

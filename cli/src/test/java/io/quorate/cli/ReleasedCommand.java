@@ -120,7 +120,8 @@ final class ReleasedCommand {
     }
 
     /** Starts a node, and returns when it is up. */
-    Node startNode(Path configuration) throws IOException {
+    Node startNode(Path configuration) throws IOException, InterruptedException {
+        run("cluster", "init", "quorate-data");
         List<Integer> ports = LoopbackPorts.check(List.of(0, 0));
         String address = LoopbackPorts.HOST + ":" + ports.get(0);
         Process process = start(

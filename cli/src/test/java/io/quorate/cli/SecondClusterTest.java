@@ -73,10 +73,11 @@ class SecondClusterTest {
         try (QuorateServer founder = start(1)) {
             assertTrue(founder.awaitReady(PATIENCE));
             Ran added = run("node", "add", "2=" + address(1));
-            assertTrue(added.out().contains("add it to cluster.nodes on the other nodes"), added::toString);
+            assertEquals(0, added.exitCode(), added::toString);
             try (QuorateServer second = start(2)) {
                 assertTrue(second.awaitReady(PATIENCE));
                 runUntilItSays("warning: node 1: cluster.nodes lacks nodes [2]", "cluster", "status");
+                runUntilItSays("set node.join to true, or add them there", "cluster", "status");
                 assertEquals(0, run("security", "status").exitCode(), "the warning is not about security");
             }
         }

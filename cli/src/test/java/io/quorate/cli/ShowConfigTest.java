@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.logstore.DataDirectory;
+import io.quorate.logstore.io.NioDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,6 +68,31 @@ class ShowConfigTest {
         assertTrue(ran.out().contains("tls.key_file = nope2"), ran.out());
         assertTrue(ran.err().contains("auth.admin_file names a file that does not exist"), ran.err());
         assertTrue(ran.err().contains("nope2 does not exist"), ran.err());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"admin, is no directory", "admin/data, is no directory"})
+    @DisplayName("fails with --check if data.dir cannot be a directory")
+    void dataInFile(String path, String words) {
+        Ran ran = run("server --check --config node.yaml --set data.dir=" + directory.resolve(path));
+
+        assertEquals(ExitCode.PRECONDITION, ran.exitCode());
+        assertTrue(ran.err().contains(directory.resolve("admin") + ": " + words), ran.err());
+    }
+
+    @Test
+    @DisplayName("accepts the locked data directory of its own node with --check, and refuses that of another")
+    @SuppressWarnings("try") // The directory only has to be locked.
+    void dataOfAnother() {
+        try (DataDirectory own = DataDirectory.open(new NioDisk(), directory.resolve("data"), "shop", 1, 7);
+                DataDirectory other = DataDirectory.open(new NioDisk(), directory.resolve("other"), "shop", 2, 8)) {
+            assertEquals(new Ran(0, "", ""), run("server --check --config node.yaml"));
+
+            Ran ran = run("server --check --config node.yaml --set data.dir=" + other.root());
+
+            assertEquals(ExitCode.PRECONDITION, ran.exitCode());
+            assertTrue(ran.err().contains("belongs to node 2 of cluster 'shop'"), ran.err());
+        }
     }
 
     @Test

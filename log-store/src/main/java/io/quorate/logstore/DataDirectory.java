@@ -31,6 +31,9 @@ public final class DataDirectory implements AutoCloseable {
     /** The name of the directory with the logs and journals that are out of use. */
     public static final String SET_ASIDE = SetAside.DIRECTORY;
 
+    /** The name of the file that every data directory has. */
+    public static final String IDENTITY = IdentityFile.NAME;
+
     static final String LOCK = "LOCK";
     static final String GROUPS = "groups";
 
@@ -80,6 +83,22 @@ public final class DataDirectory implements AutoCloseable {
                 if (!done) {
                     release(lock, root);
                 }
+            }
+        } catch (IOException e) {
+            throw StorageException.of(root, "cannot open the data directory", e);
+        }
+    }
+
+    /**
+     * Checks the owner as {@link #open} does, but changes and locks nothing. A directory without an identity passes.
+     *
+     * @throws StorageException if the directory belongs to another node or cluster, or its identity cannot be read
+     */
+    public static void checkOwner(Disk disk, Path root, String clusterId, int nodeId) {
+        try {
+            if (disk.exists(root.resolve(IDENTITY))) {
+                IdentityFile.read(disk, root.resolve(IDENTITY))
+                        .checkIs(new IdentityFile(new StoreIdentity(clusterId, nodeId, 0), 0, false), root);
             }
         } catch (IOException e) {
             throw StorageException.of(root, "cannot open the data directory", e);

@@ -5,6 +5,7 @@ import io.quorate.logstore.DataDirectory;
 import io.quorate.node.NodeRuntime.Seams;
 import io.quorate.node.cluster.admission.Admission;
 import io.quorate.node.cluster.admission.Candidacy;
+import io.quorate.node.cluster.admission.FounderFile;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.KnownPeersFile;
 import io.quorate.node.cluster.admission.OwnStamps;
@@ -16,6 +17,7 @@ import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.hosting.GroupDirectories;
+import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
 import java.util.Optional;
@@ -34,14 +36,23 @@ final class Candidacies {
     private final DataDirectory directory;
     private final FounderWatch founder;
     private final Supplier<PeerRecords> records;
+    private final FounderFile permission;
 
-    /** @param records supplies the records, which are created from {@link #readKnownPeers} */
+    private boolean isPermitted;
+
+    /**
+     * Blocks.
+     *
+     * @param records supplies the records, which are created from {@link #readKnownPeers}
+     */
     Candidacies(
             NodeSettings settings,
             Seams seams,
             DataDirectory directory,
             FounderWatch founder,
             Supplier<PeerRecords> records) {
+        this.permission = new FounderFile(seams.disk(), seams.dataDirectory());
+        this.isPermitted = permission.exists();
         this.settings = settings;
         this.seams = seams;
         this.directory = directory;
@@ -49,9 +60,44 @@ final class Candidacies {
         this.records = records;
     }
 
+    /** Returns the node's settings; they are those of a founder once an operator has allowed that. */
+    NodeSettings settings() {
+        return isPermitted ? settings.asFounder() : settings;
+    }
+
     /** Blocks. */
     KnownPeers readKnownPeers(KnownPeersFile file, SecuritySetup setup) {
-        return file.read().orElseGet(() -> initialKnownPeers(file, setup));
+        KnownPeers known = file.read().orElseGet(() -> initialKnownPeers(file, setup));
+        if (isPermitted && known.admission().isPresent()) {
+            permission.delete();
+        }
+        return known;
+    }
+
+    /** Looks whether an operator has let this node found a cluster. {@link #settings} has the answer afterwards. */
+    void lookForPermission(GuardedLoop loop, Runnable then) {
+        loop.offload(
+                seams.readExecutor(),
+                permission::exists,
+                exists -> {
+                    isPermitted = exists;
+                    then.run();
+                },
+                fault -> {
+                    LOG.warn("{}", fault.getMessage());
+                    then.run();
+                });
+    }
+
+    /** Call it once the admission is durable. If it fails, the next start does it. */
+    void deletePermission(GuardedLoop loop) {
+        if (isPermitted) {
+            loop.offload(
+                    seams.readExecutor(),
+                    permission::delete,
+                    deleted -> {},
+                    fault -> LOG.warn("{}", fault.getMessage()));
+        }
     }
 
     /**
@@ -73,7 +119,12 @@ final class Candidacies {
         return first;
     }
 
-    List<NodeId> configuredNodes() {
+    /** Returns the nodes with which this one would found a cluster; none if it only joins. */
+    List<NodeId> founders() {
+        return settings().mayFound() ? configuredNodes() : List.of();
+    }
+
+    private List<NodeId> configuredNodes() {
         return List.copyOf(settings.peerAddresses().keySet());
     }
 
@@ -86,13 +137,14 @@ final class Candidacies {
         return known.admission().isPresent() ? newRecognition(stamps, contacts) : newAdmission();
     }
 
-    private Admission newAdmission() {
+    Admission newAdmission() {
         return new Admission(
                 settings.nodeId(),
-                settings.joins(),
+                settings().joins(),
                 configuredNodes(),
                 MetadataLimits.MAX_FOUNDERS,
                 directory.incarnation(),
+                seams.dataDirectory(),
                 () -> records.get().met());
     }
 

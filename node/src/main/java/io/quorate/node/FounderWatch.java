@@ -86,7 +86,7 @@ final class FounderWatch {
             warnings.raise(
                     UNCONFIGURED,
                     "cluster.nodes lacks nodes " + ids(lacking) + ", so a start on an empty disk could found a second"
-                            + " cluster without them: add them there; the warning ends with the next restart");
+                            + " cluster without them: set node.join to true, or add them there; the warning ends with the next restart");
         }
     }
 

@@ -29,7 +29,7 @@ import java.util.SortedMap;
  * @param maxTailBytes the memory for the tails of all groups, which serve followers and readers
  * @param maxEventBytes the disk space for the flight recorder
  * @param scrub how often and how fast old segments are scrubbed
- * @param joins whether a node with an empty disk joins an existing cluster instead of founding one
+ * @param joins whether a node with an empty disk joins an existing cluster, unless an operator lets it found one
  * @param fileRoom how many partitions the limit on open files allows
  * @param groups the times and sizes of consumer groups
  * @param kafkaAddress the address (host:port) that this node announces for Kafka's clients; empty if that port is off
@@ -157,32 +157,53 @@ public record NodeSettings(
     }
 
     public NodeSettings with(FileRoom room) {
-        return with(peerAddresses, clientAddress, room, groups, kafkaAddress, zone, replaceVoterAfterMillis);
+        return with(peerAddresses, clientAddress, joins, room, groups, kafkaAddress, zone, replaceVoterAfterMillis);
     }
 
     public NodeSettings with(GroupSettings otherGroups) {
-        return with(peerAddresses, clientAddress, fileRoom, otherGroups, kafkaAddress, zone, replaceVoterAfterMillis);
+        return with(
+                peerAddresses,
+                clientAddress,
+                joins,
+                fileRoom,
+                otherGroups,
+                kafkaAddress,
+                zone,
+                replaceVoterAfterMillis);
     }
 
     public NodeSettings withAddresses(SortedMap<NodeId, String> peers, String client) {
-        return with(peers, client, fileRoom, groups, kafkaAddress, zone, replaceVoterAfterMillis);
+        return with(peers, client, joins, fileRoom, groups, kafkaAddress, zone, replaceVoterAfterMillis);
     }
 
     public NodeSettings withKafkaAddress(String kafka) {
-        return with(peerAddresses, clientAddress, fileRoom, groups, kafka, zone, replaceVoterAfterMillis);
+        return with(peerAddresses, clientAddress, joins, fileRoom, groups, kafka, zone, replaceVoterAfterMillis);
     }
 
     public NodeSettings withZone(String otherZone) {
-        return with(peerAddresses, clientAddress, fileRoom, groups, kafkaAddress, otherZone, replaceVoterAfterMillis);
+        return with(
+                peerAddresses,
+                clientAddress,
+                joins,
+                fileRoom,
+                groups,
+                kafkaAddress,
+                otherZone,
+                replaceVoterAfterMillis);
     }
 
     public NodeSettings withReplaceVoterAfter(int millis) {
-        return with(peerAddresses, clientAddress, fileRoom, groups, kafkaAddress, zone, millis);
+        return with(peerAddresses, clientAddress, joins, fileRoom, groups, kafkaAddress, zone, millis);
+    }
+
+    NodeSettings asFounder() {
+        return with(peerAddresses, clientAddress, false, fileRoom, groups, kafkaAddress, zone, replaceVoterAfterMillis);
     }
 
     private NodeSettings with(
             SortedMap<NodeId, String> peers,
             String client,
+            boolean onlyJoins,
             FileRoom room,
             GroupSettings otherGroups,
             String kafka,
@@ -203,7 +224,7 @@ public record NodeSettings(
                 maxTailBytes,
                 maxEventBytes,
                 scrub,
-                joins,
+                onlyJoins,
                 room,
                 otherGroups,
                 kafka,

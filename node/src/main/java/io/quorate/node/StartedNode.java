@@ -156,7 +156,7 @@ final class StartedNode implements Transport.Receiver {
         guard = new PeerGuard(
                 self,
                 records,
-                settings.mayFound() ? candidacies.configuredNodes() : List.of(),
+                candidacies::founders,
                 contacts::registration,
                 () -> admitted != null && admitted.hasEmptyRegistryLog(),
                 (peer, verdict) -> seams.transport().send(peer, verdict.in(lives.own())));
@@ -227,10 +227,7 @@ final class StartedNode implements Transport.Receiver {
             } else {
                 LOG.info("{}", candidacy.waitsFor());
             }
-            if (candidacy instanceof Admission admission && admission.isAlone()) {
-                timers.schedule(
-                        Job.FOUNDING, LISTEN_MILLIS, () -> admission.alone().ifPresent(this::admit));
-            }
+            scheduleFounding();
             timers.repeat(Job.GOSSIP, Gossip.STATUS_EVERY_MILLIS, () -> {
                 guard.onRound();
                 gossip();
@@ -277,6 +274,31 @@ final class StartedNode implements Transport.Receiver {
 
     // ---- admission
 
+    /** A node that only joins looks for an operator's permission to found a cluster. A single founder listens first. */
+    private void scheduleFounding() {
+        if (admitted != null || !(candidacy instanceof Admission admission)) {
+            return;
+        }
+        if (candidacies.settings().joins()) {
+            timers.schedule(
+                    Job.FOUNDING,
+                    Gossip.STATUS_EVERY_MILLIS,
+                    () -> candidacies.lookForPermission(loop, this::onLooked));
+        } else if (admission.isAlone()) {
+            timers.schedule(Job.FOUNDING, LISTEN_MILLIS, () -> admission.alone().ifPresent(this::admit));
+        }
+    }
+
+    private void onLooked() {
+        if (admitted == null
+                && candidacy instanceof Admission
+                && !candidacies.settings().joins()) {
+            candidacy = candidacies.newAdmission();
+            LOG.info("{}", candidacy.waitsFor());
+        }
+        scheduleFounding();
+    }
+
     /** Whether the peers must confirm the data directory, because it may lack some of this node's votes or entries. */
     private boolean mustBeRecognised() {
         return stamps.lineage().origin() != PeerMessage.Origin.ORIGINAL
@@ -304,7 +326,10 @@ final class StartedNode implements Transport.Receiver {
         if (as.admission() == 0 && candidacy instanceof Admission) {
             founder.onFounded();
         }
-        records.admit(settings.nodeId(), as.admission(), as.founders(), () -> openReplicas(this::gossip));
+        records.admit(settings.nodeId(), as.admission(), as.founders(), () -> {
+            candidacies.deletePermission(loop);
+            openReplicas(this::gossip);
+        });
     }
 
     /** Starts the {@link AdmittedNode} once the admission is durable. Retries while disk space or files are short. */
@@ -316,7 +341,7 @@ final class StartedNode implements Transport.Receiver {
             breakIfAllAreCopies();
             stamps.begin();
             AdmittedNode node = new AdmittedNode(
-                    settings,
+                    candidacies.settings(),
                     seams,
                     loop,
                     directory,

@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "cluster",
-        header = "Show the state of the cluster, restart it or resize it.",
+        header = "Found a cluster, show its state, restart it or resize it.",
         synopsisSubcommandLabel = "VERB")
 public final class ClusterVerb extends Verb {
     private ClusterVerb(CliContext context) {

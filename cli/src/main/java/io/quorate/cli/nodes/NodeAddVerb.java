@@ -17,8 +17,7 @@ import picocli.CommandLine.Parameters;
         name = "add",
         header = "Let a new node join.",
         description = {
-            "Start it with node.join=true on an empty directory. Its cluster.nodes names itself and some other nodes.",
-            "Add it to cluster.nodes on the other nodes too. A node that lacks it there can found a second cluster after a lost disk."
+            "Start it with node.join=true on an empty directory. Its cluster.nodes names itself and some other nodes."
         })
 final class NodeAddVerb extends ClientVerb {
     private static final Pattern FORM = Pattern.compile("([1-9][0-9]{0,4})=(.+)");

@@ -66,7 +66,7 @@ public final class ServerVerb extends Verb {
     @Option(
             names = "--check",
             description =
-                    "Check the configuration and the files that it names, and exit. Exit code 2 if a node would refuse them.")
+                    "Check the configuration, the files that it names and data.dir, and exit. Exit code 2 if a node would refuse them, 5 for data.dir. Run it as the node's user.")
     private boolean check;
 
     @SuppressWarnings("NullAway.Init") // picocli sets the default
@@ -99,6 +99,9 @@ public final class ServerVerb extends Verb {
                 memory.map(given -> given.warnings(checked)).orElse(List.of()).forEach(warning -> terminal()
                         .error("warning: " + warning));
                 warningsAboutFiles(checked).forEach(warning -> terminal().error("warning: " + warning));
+                if (check) {
+                    checkDataDirectory(checked);
+                }
             } else {
                 memory.ifPresent(given -> log(given, checked));
                 run(checked, format);
@@ -144,6 +147,15 @@ public final class ServerVerb extends Verb {
             }
             // People also look at a configuration where its secrets are not mounted.
             return unusable.problems();
+        }
+    }
+
+    private void checkDataDirectory(NodeConfig config) {
+        try {
+            ConfiguredFiles.checkDataDirectory(config)
+                    .ifPresent(warning -> terminal().error("warning: " + warning));
+        } catch (StorageException e) {
+            throw unusable(e);
         }
     }
 
@@ -229,16 +241,20 @@ public final class ServerVerb extends Verb {
                             : "raise the limit on open files: ulimit -n, or LimitNOFILE in a systemd unit",
                     e);
         } catch (StorageException e) {
-            throw new CliException(
-                    ExitCode.PRECONDITION,
-                    "DATA_DIRECTORY",
-                    e.getMessage(),
-                    // A message about damage has advice of its own.
-                    e instanceof CorruptLogException
-                            ? ""
-                            : "data.dir is a directory that this user may write to and that only this node has used",
-                    e);
+            throw unusable(e);
         }
+    }
+
+    private static CliException unusable(StorageException e) {
+        return new CliException(
+                ExitCode.PRECONDITION,
+                "DATA_DIRECTORY",
+                e.getMessage(),
+                // A message about damage has advice of its own.
+                e instanceof CorruptLogException
+                        ? ""
+                        : "data.dir is a directory that this user may write to and that only this node has used",
+                e);
     }
 
     /** The reason given by the system: for example, the port is in use, or the address belongs to another machine. */

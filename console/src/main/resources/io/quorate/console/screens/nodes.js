@@ -62,7 +62,7 @@ const add = () => actionButton({
   title: 'Add a node',
   icon: 'plus',
   about: html`This allows a node to join. Then start it on an empty directory, with <code>node.join: true</code> and all nodes in
-    <code>cluster.nodes</code>. Add it to <code>cluster.nodes</code> of the other nodes too, and rebalance.`,
+    <code>cluster.nodes</code>. Then rebalance.`,
   right: {operation: 'alter'},
   fields: [
     {name: 'id', label: 'Id', required: true, pattern: '\\d+', hint: '1 to 65,535.', half: true},

@@ -58,8 +58,8 @@ public final class ConfigKeys {
             "node.join",
             bool(),
             false,
-            "Set it on a node that starts on an empty directory and is new to a running cluster. The node"
-                    + " then waits for `quorate node add`, instead of forming a cluster with the others.");
+            "Set it on every node. On an empty directory the node then waits for `quorate cluster init`, or for the"
+                    + " cluster to let it in. Otherwise it founds a cluster with `cluster.nodes` if none of these has met it.");
 
     static final ConfigKey<HostPort> CLIENT_LISTEN = withDefault(
             "client.listen",

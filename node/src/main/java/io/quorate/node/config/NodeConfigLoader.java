@@ -57,6 +57,7 @@ public final class NodeConfigLoader {
         file.ifPresent(loader::readFile);
         loader.readEnvironment(new TreeMap<>(environment));
         overrides.forEach(loader::readOverride);
+        Optional.ofNullable(environment.get(StateDirectory.VARIABLE)).ifPresent(loader::offerStateDirectory);
         memory.ifPresent(given -> given.defaults(loader.finish()).forEach(loader.settings::putIfAbsent));
         return loader.finish();
     }
@@ -102,6 +103,15 @@ public final class NodeConfigLoader {
                     override.substring(0, equals).trim(),
                     override.substring(equals + 1).trim(),
                     ConfigOrigin.FLAG);
+        }
+    }
+
+    private void offerStateDirectory(String directory) {
+        EffectiveConfig.Setting configured = settings.get(ConfigKeys.DATA_DIR.name());
+        if (configured == null
+                || configured.origin().kind() == ConfigOrigin.Kind.FILE
+                        && StateDirectory.replaces(Path.of(directory), (Path) configured.value())) {
+            set(ConfigKeys.DATA_DIR.name(), directory, ConfigOrigin.environment(StateDirectory.VARIABLE));
         }
     }
 

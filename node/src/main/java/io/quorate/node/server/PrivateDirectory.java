@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server;
 
+import io.quorate.node.cluster.admission.FounderFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -48,7 +49,7 @@ final class PrivateDirectory {
 
     private static boolean isFresh(Path directory) {
         try (Stream<Path> entries = Files.list(directory)) {
-            return entries.allMatch(entry -> entry.endsWith("lost+found"));
+            return entries.allMatch(entry -> entry.endsWith("lost+found") || entry.endsWith(FounderFile.NAME));
         } catch (IOException failure) {
             return failure instanceof NoSuchFileException;
         }

@@ -4,6 +4,7 @@ package io.quorate.node.cluster.admission;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.seam.PeerMessage.Standing;
 import io.quorate.raft.log.NodeId;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -41,6 +42,7 @@ public final class Admission implements Candidacy {
     private final List<NodeId> founders;
     private final int maxFounders;
     private final long incarnation;
+    private final Path directory;
     private final Supplier<List<NodeId>> met;
     /** The peers that know no other disk of this node. */
     private final TreeSet<NodeId> unaware = new TreeSet<>();
@@ -51,6 +53,7 @@ public final class Admission implements Candidacy {
      * @param joins true if this node is not a founder, so that only the registry can admit it
      * @param founders the configured nodes, including this one
      * @param incarnation this node's disk id
+     * @param directory the path of the data directory, for messages
      * @param met supplies the peers that this disk has recorded
      */
     public Admission(
@@ -59,7 +62,9 @@ public final class Admission implements Candidacy {
             List<NodeId> founders,
             int maxFounders,
             long incarnation,
+            Path directory,
             Supplier<List<NodeId>> met) {
+        this.directory = directory;
         this.met = met;
         this.self = self;
         this.joins = joins;
@@ -153,7 +158,8 @@ public final class Admission implements Candidacy {
         }
         if (joins) {
             return "node " + self.value() + " waits to join; `quorate node add " + self.value()
-                    + "=HOST:PORT` allows that";
+                    + "=HOST:PORT` allows that; only for a new cluster, run `quorate cluster init "
+                    + DirectoryAdvice.word(directory) + "` on its machine";
         }
         if (areTooMany()) {
             return "node " + self.value() + " founds no cluster, because cluster.nodes lists " + founders.size()
@@ -173,6 +179,13 @@ public final class Admission implements Candidacy {
         missing.remove(self);
         missing.removeAll(unaware);
         return "node " + self.value() + " starts on an empty disk and waits to hear from " + (enough() - unaware.size())
-                + " more of " + missing + " that they have not met it before";
+                + " more of " + missing + " that they have not met it before"
+                + (objections.isEmpty()
+                        ? ""
+                        : "; nodes "
+                                + objections.keySet().stream()
+                                        .map(NodeId::value)
+                                        .toList() + " do not expect it: if the cluster is new, run"
+                                + " `quorate cluster init` there too");
     }
 }

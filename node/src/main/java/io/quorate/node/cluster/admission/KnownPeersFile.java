@@ -67,6 +67,13 @@ public final class KnownPeersFile {
                 });
     }
 
+    /** Whether the node has been admitted. Another process may ask while the node runs. */
+    boolean hasAdmission() {
+        return file.read(io.quorate.internal.v1.KnownPeers::parseFrom)
+                .filter(io.quorate.internal.v1.KnownPeers::hasAdmission)
+                .isPresent();
+    }
+
     /**
      * Handles a directory that has a registry but no {@value #NAME}. Every release writes that file first, so it is
      * lost. Only a node that never had a peer knows what it said.
@@ -75,11 +82,16 @@ public final class KnownPeersFile {
      * @throws CorruptLogException if the node has peers
      */
     public void checkNotNeeded(NodeId self, boolean isAlone) {
-        if (!isAlone || readSeen().getNodesCount() > 0) {
+        boolean hadPeers = readSeen().getNodesCount() > 0;
+        if (!isAlone || hadPeers) {
             throw new CorruptLogException(
                     directory.resolve(NAME),
                     "the file of known peers is missing; put it back if it was moved, or else: "
-                            + DirectoryAdvice.withOrWithoutPeers(self.value(), directory));
+                            + DirectoryAdvice.withOrWithoutPeers(self.value(), directory)
+                            + (hadPeers
+                                    ? ""
+                                    : "; a node that never had a peer goes on after `quorate cluster init "
+                                            + DirectoryAdvice.word(directory) + "`"));
         }
     }
 

@@ -47,7 +47,7 @@ public final class PeerGuard {
 
     private final NodeId self;
     private final PeerRecords records;
-    private final List<NodeId> founders;
+    private final Supplier<List<NodeId>> founders;
     private final Registrations registrations;
     private final BooleanSupplier hasEmptyLog;
     private final BiConsumer<NodeId, Standing> send;
@@ -69,13 +69,13 @@ public final class PeerGuard {
     public PeerGuard(
             NodeId self,
             PeerRecords records,
-            List<NodeId> founders,
+            Supplier<List<NodeId>> founders,
             Registrations registrations,
             BooleanSupplier hasEmptyLog,
             BiConsumer<NodeId, Standing> send) {
         this.self = self;
         this.records = records;
-        this.founders = List.copyOf(founders);
+        this.founders = founders;
         this.registrations = registrations;
         this.hasEmptyLog = hasEmptyLog;
         this.send = send;
@@ -450,7 +450,7 @@ public final class PeerGuard {
         }
         // The founders are fixed at admission. After that, the configuration only supplies addresses.
         KnownPeers now = records.latest();
-        List<NodeId> first = now.admission().isPresent() ? now.founders() : founders;
+        List<NodeId> first = now.admission().isPresent() ? now.founders() : founders.get();
         // A new member that lacks the registry has only a guess at them, and has missed the cluster's past.
         boolean founder =
                 registered.isEmpty() && first.contains(peer) && now.hasRoomFor(peer) && !isBehindOwnAdmission();

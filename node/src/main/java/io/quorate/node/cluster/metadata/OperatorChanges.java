@@ -176,8 +176,7 @@ final class OperatorChanges {
         }
         propose(
                 new Change.AddNode(node.get(), add.peerAddress()),
-                "node " + add.nodeId() + " may join; start it with node.join on an empty directory, and add it to"
-                        + " cluster.nodes on the other nodes, so that they found no second cluster after a lost disk",
+                "node " + add.nodeId() + " may join; start it with node.join on an empty directory",
                 request);
     }
 

@@ -53,7 +53,7 @@ class PeerGuardTest {
         guard = new PeerGuard(
                 SELF,
                 memory,
-                List.of(SELF, new NodeId(2), PEER),
+                () -> List.of(SELF, new NodeId(2), PEER),
                 node -> Optional.ofNullable(registry.get(node)),
                 () -> false,
                 (to, message) -> sent.add(message));
