@@ -37,6 +37,7 @@ import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
+import io.quorate.raft.message.AppendRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -1004,6 +1005,31 @@ class LostMajorityTest {
         cluster.awaitReady();
         awaitClocks();
         append("c");
+    }
+
+    @Test
+    @DisplayName("keeps a survivor that was being removed until another node has the registry")
+    void leavingSurvivor() {
+        cluster = VirtualCluster.started(3);
+        cluster.run(2_000);
+        VirtualNode leaving = cluster.metadataLeader();
+        int survivor = leaving.id().value();
+        cluster.network()
+                .drop((from, message) ->
+                        message instanceof PeerMessage.ForGroup raft && raft.message() instanceof AppendRequest);
+        leaving.api().changeCluster(new ClusterChange.RemoveNode(survivor), answer -> {});
+        cluster.run(100);
+        stopAll();
+        cluster.network().drop((from, message) -> false);
+
+        recover(plan(Stream.of(1, 2, 3).filter(node -> node != survivor).toArray(Integer[]::new)), survivor);
+
+        assertEquals(
+                List.of(ClusterView.Standing.LEAVING),
+                leaving.api().view().nodes().stream()
+                        .filter(node -> node.nodeId() == survivor)
+                        .map(ClusterView.NodeView::standing)
+                        .toList());
     }
 
     @Test

@@ -107,6 +107,8 @@ final class RegistryMembers {
             hasAsked = false;
             replica.changeMembership(now);
         }
+        // The last voter stays until another node takes part.
+        emptied.removeIf(node -> now.voters().stream().map(MemberId::node).anyMatch(node::equals));
         return core.membershipAt(core.commitIndex()).equals(now) ? emptied : List.of();
     }
 
