@@ -3,6 +3,7 @@ package io.quorate.node.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.TopicPartition;
@@ -181,6 +182,35 @@ class HealthOfVotersTest {
         cluster.await("the joint entry", isJoint);
 
         assertEquals(List.of(1, 2, 3), leader.api().view().metadata().voters());
+    }
+
+    @Test
+    @DisplayName("is degraded while a voter is the lost disk of a readmitted node that is being removed")
+    void readmittedWhileLeaving() {
+        InspectedCluster four = new InspectedCluster(new VirtualCluster(4), "1");
+        VirtualCluster nodes = four.cluster;
+        long groupId =
+                nodes.create("orders", 1, 3, 0).value().partitions().get(0).groupId();
+        nodes.change(new ClusterChange.MovePartition("orders", 0, List.of(1, 2, 3)))
+                .value();
+        nodes.run(3_000);
+        nodes.node(3).crash();
+        nodes.node(3).loseDisk();
+        four.reporters.remove(3);
+        nodes.node(3).start();
+        nodes.run(500);
+        nodes.network().drop((from, message) -> from.value() == 4 && isFor(groupId, message));
+
+        nodes.change(new ClusterChange.RemoveNode(3)).value();
+        nodes.change(new ClusterChange.ReadmitNode(3)).value();
+
+        // The leader needs up to three seconds to measure a lag.
+        for (int asked = 0; asked < 12; asked++) {
+            String sentence =
+                    four.<ClusterStatus>ask(four.inspector::status).value().getSentence();
+            assertTrue(sentence.contains("orders/0"), sentence);
+            nodes.run(250);
+        }
     }
 
     private void withhold(TopicPartition partition, VirtualNode follower) {

@@ -353,15 +353,18 @@ public record ClusterSnapshot(
                     .filter(node -> node.getStanding() != NodeStanding.NODE_STANDING_ADDED)
                     .map(Node::getNodeId)
                     .toList();
-            return answers.stream()
-                    .map(DescribeClusterResponse::getMetadata)
-                    .filter(group -> nodes.size() > MetadataLimits.VOTERS
-                            && group.getLastIndex() > 0
-                            && group.getVotersCount() > 0)
-                    .max(Comparator.comparingLong(Group::getLastGeneration).thenComparingLong(Group::getLastIndex))
+            return newestRegistryLog()
+                    .filter(group -> nodes.size() > MetadataLimits.VOTERS)
                     .map(group ->
                             group.getVotersList().stream().distinct().sorted().toList())
                     .orElse(nodes);
+        }
+
+        private Optional<Group> newestRegistryLog() {
+            return answers.stream()
+                    .map(DescribeClusterResponse::getMetadata)
+                    .filter(group -> group.getLastIndex() > 0 && group.getVotersCount() > 0)
+                    .max(Comparator.comparingLong(Group::getLastGeneration).thenComparingLong(Group::getLastIndex));
         }
 
         private State stateOf(int id) {
@@ -580,6 +583,10 @@ public record ClusterSnapshot(
                     highestMark = OptionalLong.of(Math.max(mark, highestMark.orElse(0)));
                 }
             }
+            // After a recovery the registry has fewer voters than nodes, which a follower knows too.
+            Group voting = topic.isEmpty() && leaderMark.isEmpty() && claim.leaderId() != 0
+                    ? newestRegistryLog().orElse(leader)
+                    : leader;
             Predicate<Integer> takesPart =
                     node -> states.getOrDefault(node, State.DOWN).isHeard()
                             && !lost.contains(node)
@@ -598,7 +605,7 @@ public record ClusterSnapshot(
                     List.copyOf(replicas),
                     wanted,
                     live,
-                    Voters.of(partition, replicas, leader, takesPart),
+                    Voters.of(partition, replicas, voting, takesPart),
                     failures,
                     quarantined,
                     leaderMark.isPresent() ? leaderMark : highestMark,

@@ -84,6 +84,11 @@ public record TopicState(
                     .max(Comparator.naturalOrder());
         }
 
+        /** Whether the member's node runs it. A log can also name a lost disk, or a member that a restore has undone. */
+        public boolean runs(NodeId member) {
+            return memberOn(MemberId.node(member)).equals(Optional.of(member));
+        }
+
         /** Whether no move is in progress. */
         public boolean isSettled() {
             return placement == 0

@@ -161,7 +161,7 @@ public final class FirstLeaders {
     /** An older release cannot tell of its copies, and a partition must not stand still until it is upgraded. */
     private boolean mayCampaign(PartitionState partition) {
         Map<NodeId, RestoredCopy> copies = others.getOrDefault(partition.groupId(), new TreeMap<>());
-        copies.keySet().removeIf(member -> !RestoredCopy.runs(member, partition));
+        copies.keySet().removeIf(member -> !partition.runs(member));
         return partition.holders().stream().map(MemberId::node).anyMatch(this::runsOlderRelease)
                 || own(partition.groupId())
                         .filter(copy -> copy.mayCampaign(copies, partition))

@@ -59,13 +59,8 @@ record RestoredCopy(NodeId member, EntryId last, Membership membership, boolean 
         return canCampaign
                 && membership.hasQuorum(voter -> {
                     RestoredCopy copy = voter.equals(own.member) ? own : others.get(voter);
-                    return copy == null ? runs(voter, partition) : getsVoteOf(copy);
+                    return copy == null ? partition.runs(voter) : getsVoteOf(copy);
                 });
-    }
-
-    /** Whether the registry lets the node of this member run it. */
-    static boolean runs(NodeId member, PartitionState partition) {
-        return partition.memberOn(MemberId.node(member)).equals(Optional.of(member));
     }
 
     ReplicaCopy encode(long groupId) {

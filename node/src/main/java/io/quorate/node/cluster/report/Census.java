@@ -9,6 +9,7 @@ import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.hosting.HostedReplica;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.GuardedLoop;
+import io.quorate.raft.Membership;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import io.quorate.v1.Group;
@@ -133,16 +134,12 @@ final class Census {
                 .setLeaderId(whole.getLeaderId())
                 .setLastIndex(whole.getLastIndex());
         // The former voters are needed until a change is committed.
-        (core.membership().isJoint()
-                        ? core.membership().outgoing()
-                        : core.membership().voters())
-                .forEach(voter -> group.addVoters(MemberId.node(voter).value()));
+        Membership members = core.membership();
+        List<NodeId> voters = members.isJoint() ? members.outgoing() : members.voters();
+        voters.forEach(voter -> group.addVoters(MemberId.node(voter).value()));
         whole.getFollowersList().stream().filter(Voters::lags).forEach(group::addFollowers);
-        // After a restore, a log can name a member that the registry has never had.
-        node.registry().partition(groupId).ifPresent(wanted -> core.membership().voters().stream()
-                .filter(voter -> core.membership().version() >= wanted.placement()
-                        && !voter.equals(core.self())
-                        && !wanted.holders().contains(voter))
+        node.registry().partition(groupId).ifPresent(wanted -> voters.stream()
+                .filter(voter -> !voter.equals(core.self()) && !wanted.runs(voter))
                 .forEach(voter -> group.addFollowers(
                         Voters.neverConfirming(MemberId.node(voter).value()))));
         return hasWantedVoters && group.getFollowersCount() == 0 ? Optional.empty() : Optional.of(group.build());

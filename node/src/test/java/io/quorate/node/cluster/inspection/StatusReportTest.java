@@ -100,6 +100,20 @@ class StatusReportTest {
     }
 
     @Test
+    @DisplayName("takes the voters of a recovered registry from a follower, if the leader's report is missing")
+    void silentLeader() {
+        cluster(0);
+        reports.remove(2);
+        reports.remove(3);
+        silent.addAll(List.of(2, 3, 4));
+        view(1).getNodesBuilder(2).clearState();
+        view(1).addNodesBuilder().setNodeId(4);
+        view(1).getMetadataBuilder().setLeaderId(2).addAllVoters(List.of(1, 2));
+
+        assertTrue(status().getSentence().startsWith("degraded"), status().getSentence());
+    }
+
+    @Test
     @DisplayName("stays small when 12,000 replicas have failed, and counts them all")
     void small() {
         cluster(12_000);
