@@ -201,6 +201,7 @@ class ReportRoundsTest {
         InspectedCluster nodes = new InspectedCluster("v".repeat(4 << 20));
         TopicPartition orders = nodes.cluster.topic("orders");
         new VirtualGroup(nodes.cluster, "first").commit(orders, 0).value();
+        nodes.cluster.awaitLastingLeaders();
         String name = IntStream.range(0, 100)
                 .mapToObj(number -> "group-" + number)
                 .filter(group ->

@@ -85,6 +85,8 @@ class TailMemoryTest {
     private static VirtualCluster withLongTails(int nodes) {
         VirtualCluster cluster =
                 new VirtualCluster(nodes, new RaftConfig(20, 3, 64 << 10, 256 << 10, 8, 256 << 10, 16 << 20));
+        // Without direct I/O a log reads its last block before each append.
+        cluster.all().forEach(node -> node.disk().setDirectBlockBytes(4096));
         cluster.all().forEach(VirtualNode::start);
         cluster.awaitReady();
         return cluster;

@@ -63,6 +63,7 @@ class UnflushedMemoryTest {
         int all = PARTITIONS * 3 / 2;
         cluster.create("logs", all, 3, 0).value();
         cluster.run(10_000);
+        cluster.awaitLastingLeaders();
         for (int number = 0; number < all; number++) {
             TopicPartition partition = new TopicPartition("logs", number);
             if (cluster.leader(partition) != follower) {

@@ -45,6 +45,7 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Runs complete nodes in one thread on virtual time, and offers the requests that tests send to them. */
 final class VirtualCluster {
@@ -462,6 +463,22 @@ final class VirtualCluster {
                 .get(0));
         await(preferred.id() + " to lead " + partition, () -> serving(partition).equals(Optional.of(preferred)));
         return preferred;
+    }
+
+    /** Waits until each partition, also of the internal topics, has its {@linkplain #lastingLeader lasting leader}. */
+    void awaitLastingLeaders() {
+        // Nodes hand over a few partitions at a time.
+        for (int seconds = 0; !preferredReplicasLead(); seconds++) {
+            assertTrue(seconds < 60, () -> "not all preferred replicas lead\n" + describe());
+            run(1_000);
+        }
+    }
+
+    private boolean preferredReplicasLead() {
+        ClusterView view = metadataLeader().api().view();
+        return Stream.concat(view.topics().stream(), view.internalTopics().stream())
+                .flatMap(topic -> topic.partitions().stream())
+                .allMatch(partition -> partition.leaderId() == partition.replicas().get(0));
     }
 
     /** The events of this kind in the node's flight recorder. */
