@@ -34,8 +34,10 @@ public final class LiveCluster implements AutoCloseable {
     private static final int TICK_MILLIS = 20;
     private static final int TRIES = 100;
 
-    static final Duration START_LIMIT = Duration.ofSeconds(60);
-    static final Duration FAILOVER_LIMIT = Duration.ofSeconds(30);
+    /** Several JVMs that start at once share the processors. */
+    static final Duration START_LIMIT = Await.HANG.multipliedBy(2);
+
+    static final Duration FAILOVER_LIMIT = Await.HANG;
 
     /** Open until this JVM ends. See {@link #freePorts}. */
     private static final List<DatagramSocket> CLAIMS = new CopyOnWriteArrayList<>();

@@ -174,8 +174,14 @@ class ChangedHistoryTest {
         append(5, LARGE);
         List<SimulatedDisk> backup = backUp();
         Offset lost = append(1, "lost");
+        long startedMillis = cluster.nowMillis();
         restore(backup);
         Freshness beforeTrim = sessionAtEnd();
+        // All replicas must hear of the trim before the same round of housekeeping, which seals their segments. A
+        // follower
+        // that seals a round later keeps its segment until the next one is trimmed.
+        int round = VirtualCluster.HOUSEKEEPING_MILLIS;
+        cluster.run(round - (cluster.nowMillis() - startedMillis) % round + round / 4);
 
         trimAndDelete(5);
 

@@ -121,7 +121,9 @@ class RepairTest {
     }
 
     private void awaitRepaired(VirtualNode node, long group) {
-        cluster.await(node.id() + " has opened the log", () -> group == 0 || node.api().view().localGroups().stream().anyMatch(open -> open.groupId() == group));
+        cluster.await(
+                node.id() + " has opened the log",
+                () -> group == 0 || node.api().view().localGroups().stream().anyMatch(open -> open.groupId() == group));
         cluster.await(node.id() + " is repaired", () -> List.of(ReplicaRole.FOLLOWER, ReplicaRole.LEADER)
                 .contains(view(node, group).role()));
     }

@@ -58,6 +58,7 @@ class UnflushedMemoryTest {
     @BeforeEach
     void start() {
         follower.observer = unflushed;
+        cluster.network().keepFromLeadingRegistry(follower.id());
         cluster.all().forEach(VirtualNode::start);
         cluster.awaitReady();
         int all = PARTITIONS * 3 / 2;

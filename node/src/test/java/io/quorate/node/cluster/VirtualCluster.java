@@ -478,7 +478,8 @@ final class VirtualCluster {
         ClusterView view = metadataLeader().api().view();
         return Stream.concat(view.topics().stream(), view.internalTopics().stream())
                 .flatMap(topic -> topic.partitions().stream())
-                .allMatch(partition -> partition.leaderId() == partition.replicas().get(0));
+                .allMatch(partition ->
+                        partition.leaderId() == partition.replicas().get(0));
     }
 
     /** The events of this kind in the node's flight recorder. */

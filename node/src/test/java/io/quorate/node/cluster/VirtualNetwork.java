@@ -63,7 +63,7 @@ final class VirtualNetwork {
 
     /**
      * Loses the node's requests for pre-votes in the registry, so that another node leads it. A node that imitates an
-     * older release needs this: as the leader it would go by the release that it really runs.
+     * older release always needs this: as the leader it would go by the release that it really runs.
      */
     void keepFromLeadingRegistry(NodeId node) {
         barred.add(node);
