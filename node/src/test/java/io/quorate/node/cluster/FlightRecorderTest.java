@@ -66,8 +66,10 @@ class FlightRecorderTest {
         assertFalse(
                 page.events().stream().anyMatch(event -> event.groupId() == 0),
                 "a topic's page excludes the registry's events");
-        VirtualNode voter = cluster.follower(demo);
-        assertTrue(events(voter, EventKind.VOTE_GRANTED).stream()
+        // A rival may have voted for itself.
+        assertTrue(cluster.all().stream()
+                .filter(node -> node != leader)
+                .flatMap(voter -> events(voter, EventKind.VOTE_GRANTED).stream())
                 .anyMatch(event -> event.groupId() == elected.groupId()
                         && event.peer() == leader.id().value()));
     }

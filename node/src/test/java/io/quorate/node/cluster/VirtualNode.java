@@ -302,6 +302,8 @@ final class VirtualNode {
             for (String file : disk.list(directory)) {
                 disk.delete(directory.resolve(file));
             }
+            // Otherwise the files could come back after a power failure.
+            disk.forceDirectory(directory);
             disk.delete(directory);
             disk.forceDirectory(directory.getParent());
         } catch (IOException e) {
