@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli;
 
+import io.quorate.cli.base.ExitCode;
+import java.io.IOException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -34,6 +36,23 @@ class ZoneStatusTest {
                     json.contains("\"zones\":[{\"name\":\"eu-1a\",\"nodeIds\":[1],\"neededBy\":1,"
                             + "\"neededByNames\":[\"metadata\"]}],\"anyZoneMayFail\":false"),
                     json);
+        }
+    }
+
+    @Test
+    @DisplayName("decides whether a resize may remove nodes, unless it is told to ignore zones")
+    void resize(@TempDir Path directory) throws IOException {
+        try (DescribingNodes nodes = new DescribingNodes(5, 0)) {
+            nodes.change(1, view -> view.getNodesBuilderList()
+                    .forEach(node -> node.setMember(true).setZone("zone-" + node.getNodeId() % 3)));
+            CliUnderTest cli = new CliUnderTest(directory, Map.of("QUORATE_BOOTSTRAP", nodes.address(1)));
+
+            Ran refused = cli.run("cluster", "resize", "4", "--dry-run");
+
+            assertEquals(ExitCode.PRECONDITION, refused.exitCode(), refused::toString);
+            assertTrue(refused.err().contains("the loss of one zone would stop the registry"), refused::toString);
+            assertEquals(0, cli.run("cluster", "resize", "3", "--dry-run").exitCode());
+            assertEquals(0, cli.run("cluster", "resize", "4", "--dry-run", "--ignore-zones").exitCode());
         }
     }
 }

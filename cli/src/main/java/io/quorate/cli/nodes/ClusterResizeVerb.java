@@ -26,6 +26,7 @@ import picocli.CommandLine.Parameters;
         header = "Grow or shrink the cluster to a number of nodes, and rebalance it.",
         description = {
             "New nodes get the next ids; start them with node.join=true. The nodes with the highest ids are removed.",
+            "It refuses to shrink a cluster that survives the loss of any one zone into one that does not.",
             "It waits until all is done. If it is interrupted, run it again."
         })
 public final class ClusterResizeVerb extends MaintenanceVerb {
@@ -40,6 +41,9 @@ public final class ClusterResizeVerb extends MaintenanceVerb {
 
     @Option(names = "--dry-run", description = "Only print which nodes would be added or removed.")
     private boolean dryRun;
+
+    @Option(names = "--ignore-zones", description = "Shrink even if the loss of one zone would then stop the cluster.")
+    private boolean ignoreZones;
 
     @SuppressWarnings("NullAway.Init") // picocli sets the default
     @Option(
@@ -60,7 +64,11 @@ public final class ClusterResizeVerb extends MaintenanceVerb {
     public Integer call() {
         ResizePlan.checkCount(count);
         try (ClusterCalls cluster = calls()) {
-            ResizePlan plan = ResizePlan.of(cluster.describe(), count, Optional.ofNullable(peer));
+            DescribeClusterResponse before = cluster.describe();
+            ResizePlan plan = ResizePlan.of(before, count, Optional.ofNullable(peer));
+            if (!plan.removed().isEmpty() && !ignoreZones) {
+                plan.whyZoneIsNeeded(before, before).ifPresent(ClusterResizeVerb::refuse);
+            }
             if (dryRun) {
                 output.print(terminal(), sentences(plan));
                 return ExitCode.OK;
@@ -70,9 +78,20 @@ public final class ClusterResizeVerb extends MaintenanceVerb {
             } catch (CliException e) {
                 throw e.exitCode() == ExitCode.UNAVAILABLE ? e.withAdvice("repeat the command to go on") : e;
             }
+            // The zones of new nodes are known only once these have joined.
+            plan.whyZoneIsNeeded(before, cluster.describe()).ifPresent(why -> terminal().error("warning: " + why));
             output.print(terminal(), "the cluster has the nodes " + plan.staying() + ", and is balanced");
         }
         return ExitCode.OK;
+    }
+
+    private static void refuse(String why) {
+        throw new CliException(
+                ExitCode.PRECONDITION,
+                "CHANGE_REFUSED",
+                why,
+                "remove nodes of your choice one by one, so that each zone keeps fewer than half; --ignore-zones accepts the risk",
+                null);
     }
 
     private static List<String> sentences(ResizePlan plan) {

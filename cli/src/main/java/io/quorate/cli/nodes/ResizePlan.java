@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.nodes;
 
+import java.util.stream.Stream;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import io.quorate.raft.log.NodeId;
+import io.quorate.node.cluster.zone.Zones;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.node.cluster.metadata.MetadataLimits;
@@ -60,6 +65,41 @@ record ResizePlan(List<Integer> staying, SortedMap<Integer, String> added, List<
             staying.add(id);
         }
         return new ResizePlan(staying, added, removed);
+    }
+
+    /**
+     * Names something that survives the loss of any one zone with the members of one view, and would not with the staying
+     * nodes. Empty if there is no such thing.
+     *
+     * @param zoned a view that has the zones of the staying nodes
+     */
+    Optional<String> whyZoneIsNeeded(DescribeClusterResponse before, DescribeClusterResponse zoned) {
+        SortedMap<NodeId, String> byNode = new TreeMap<>();
+        Stream.of(before, zoned)
+                .flatMap(view -> view.getNodesList().stream())
+                .forEach(node -> byNode.put(new NodeId(node.getNodeId()), node.getZone()));
+        Zones zones = new Zones(byNode);
+        List<NodeId> present = before.getNodesList().stream()
+                .filter(node -> !isLeaving(node) && ClusterCalls.hasJoined(before, node))
+                .map(node -> new NodeId(node.getNodeId()))
+                .toList();
+        List<NodeId> future = staying.stream().map(NodeId::new).toList();
+        List<String> names = zones.namesOf(future);
+        Map<String, Integer> copies = new LinkedHashMap<>();
+        copies.put("the registry", votersOf(before));
+        before.getTopicsList().forEach(topic -> copies.put("topic \"" + topic.getName() + "\"", topic.getReplicationFactor()));
+        return copies.entrySet().stream()
+                .filter(group -> !names.isEmpty()
+                        && zones.canSurvive(present, Math.min(group.getValue(), present.size()))
+                        && !zones.canSurvive(future, Math.min(group.getValue(), future.size())))
+                .findFirst()
+                .map(group -> "with the nodes " + staying + " in the zones " + names + ", the loss of one zone would stop " + group.getKey());
+    }
+
+    private static int votersOf(DescribeClusterResponse view) {
+        return view.getTopicsList().stream()
+                .mapToInt(Topic::getReplicationFactor)
+                .reduce(MetadataLimits.VOTERS, Math::max);
     }
 
     private static boolean isLeaving(Node node) {
@@ -122,14 +162,11 @@ record ResizePlan(List<Integer> staying, SortedMap<Integer, String> added, List<
 
     /** Judges by the present members: a learner that is to vote in the end may have to wait until others have left. */
     private static boolean allVote(DescribeClusterResponse view) {
-        int voters = view.getTopicsList().stream()
-                .mapToInt(Topic::getReplicationFactor)
-                .reduce(MetadataLimits.VOTERS, Math::max);
         return view.getFeatureLevel() < Feature.LEARNERS.level()
                 || view.getNodesList().stream()
                                 .filter(node -> ClusterCalls.hasJoined(view, node))
                                 .count()
-                        <= voters;
+                        <= votersOf(view);
     }
 
     /** Where all nodes vote, a learner is still to get its vote. */

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.nodes;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.stream.IntStream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -84,6 +87,41 @@ class ResizePlanTest {
 
         view.getMetadataBuilder().getFollowersBuilder(0).setMatchIndex(0);
         assertEquals(Optional.of("node 5 takes no part; quorate cluster status says why"), whyNotReached(6));
+    }
+
+    @ParameterizedTest(name = "{0} to {1} nodes")
+    @CsvSource({
+        "a b c a b c, 3, false",
+        "a b c a b c, 5, false",
+        "a b c a b c, 4, true",
+        "a a b b c c, 3, true",
+        "a a b b c c, 5, false",
+        "a b a b, 3, false",
+        "- - - - -, 4, false"
+    })
+    @DisplayName("objects only if the cluster survives the loss of any one zone now, and would not afterwards:")
+    void zones(String zones, int count, boolean objects) {
+        String[] names = zones.replace("-", "").split(" ", -1);
+        IntStream.rangeClosed(4, names.length).forEach(id -> node(id, NodeStanding.NODE_STANDING_ACTIVE, true));
+        IntStream.range(0, names.length).forEach(at -> view.getNodesBuilder(at).setZone(names[at]));
+
+        Optional<String> why = ResizePlan.of(view.build(), count, PEER).whyZoneIsNeeded(view.build(), view.build());
+
+        assertEquals(objects, why.isPresent(), why::toString);
+    }
+
+    @Test
+    @DisplayName("that has put a fourth node into one of three zones says what the loss of that zone would stop")
+    void zonesAfterGrowth() {
+        IntStream.range(0, 3).forEach(at -> view.getNodesBuilder(at).setZone("zone-" + at));
+        DescribeClusterResponse before = view.build();
+        ResizePlan plan = ResizePlan.of(before, 4, PEER);
+        node(4, NodeStanding.NODE_STANDING_ACTIVE, true);
+        view.getNodesBuilder(3).setZone("zone-0");
+
+        assertEquals(
+                Optional.of("with the nodes [1, 2, 3, 4] in the zones [zone-0, zone-1, zone-2], the loss of one zone would stop the registry"),
+                plan.whyZoneIsNeeded(before, view.build()));
     }
 
     /** Nodes 4 and 5 learn, and the others vote. */
