@@ -76,6 +76,10 @@ public final class ConsumerConfig {
      * that is added while the consumer runs always begins at its first record. So does every partition without a
      * commit once the group has an offset in its topic. Offset 0 is as earliest, but reports
      * trimmed records as a gap.
+     *
+     * <p>The first member of a consumer group commits latest or the time for all partitions of a topic at once, while
+     * it is opened. It cannot do that for a partition without a leader, or while the group has members that read other
+     * topics. It then commits each start when it gets the partition, and another owner would begin at offset 0.
      */
     public ConsumerConfig withStart(Position start) {
         if (start instanceof Position.Offset named && named.offset() != 0) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.consumer;
 
+import java.util.Map;
 import static io.quorate.client.consumer.ScriptedCoordinator.grant;
 import static io.quorate.client.fake.FakeCluster.TOPIC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -30,6 +31,7 @@ class GroupStartTest extends ConsumerFixture {
         coordinator.assign(grant(0, 7).setCommitted(0), grant(1, 7));
 
         assertEquals("1@0 1@1", read(client.consumer("billing", TOPIC, latest), 2));
+        assertEquals(List.of(), coordinator.starts);
     }
 
     @Test
@@ -47,8 +49,20 @@ class GroupStartTest extends ConsumerFixture {
     }
 
     @Test
-    @DisplayName("stores its start without being polled, so that its successor neither skips nor replays")
+    @DisplayName("has stored the starts of all partitions in one commit when it is open, also of those that others get")
+    void allAtOnce() {
+        append(0, 2);
+        append(1, 3);
+
+        client.consumer("billing", TOPIC, latest);
+
+        assertEquals(List.of("0@2 1@3"), coordinator.starts);
+    }
+
+    @Test
+    @DisplayName("stores its own start without being polled, if the group has members and refuses that commit")
     void neverPolled() throws Exception {
+        coordinator.startRefusals.add(ScriptedCoordinator.refusal("GROUP_NOT_EMPTY", Map.of()));
         append(0, 2);
         coordinator.assign(grant(0, 7));
 
@@ -86,6 +100,7 @@ class GroupStartTest extends ConsumerFixture {
 
             idleUntil(member, () -> !coordinator.events.isEmpty());
             assertEquals(List.of("commit 0@2"), coordinator.events);
+            assertEquals(List.of("1@0"), coordinator.starts);
         }
     }
 }

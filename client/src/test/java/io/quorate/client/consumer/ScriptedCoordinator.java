@@ -35,6 +35,11 @@ final class ScriptedCoordinator {
     /** Commits, changes of the held partitions, and leaves, in the order of their arrival. */
     final List<String> events = new CopyOnWriteArrayList<>();
 
+    /** The offsets of each commit without a member, such as "0@2 1@0". */
+    final List<String> starts = new CopyOnWriteArrayList<>();
+
+    final Queue<StatusRuntimeException> startRefusals = new ConcurrentLinkedQueue<>();
+
     final List<MemberHello> hellos = new CopyOnWriteArrayList<>();
     /** Of every commit that reached the coordinator, also the refused ones. */
     final List<Long> sequences = new CopyOnWriteArrayList<>();
@@ -122,13 +127,23 @@ final class ScriptedCoordinator {
             if (redirects(responses)) {
                 return;
             }
-            sequences.add(request.getSequence());
-            StatusRuntimeException refusal = commitRefusals.poll();
+            boolean ofMember = !request.getMemberId().isEmpty();
+            if (ofMember) {
+                sequences.add(request.getSequence());
+            }
+            StatusRuntimeException refusal = (ofMember ? commitRefusals : startRefusals).poll();
             if (refusal != null) {
                 responses.onError(refusal);
                 return;
             }
-            request.getOffsetsList().forEach(each -> note("commit " + each.getPartition() + "@" + each.getOffset()));
+            List<String> places = request.getOffsetsList().stream()
+                    .map(each -> each.getPartition() + "@" + each.getOffset())
+                    .toList();
+            if (ofMember) {
+                places.forEach(place -> note("commit " + place));
+            } else {
+                starts.add(String.join(" ", places));
+            }
             responses.onNext(CommitResponse.getDefaultInstance());
             responses.onCompleted();
         }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.group;
 
+import io.quorate.v1.CommitRequest;
 import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.internal.consumer.Claim;
@@ -28,6 +29,7 @@ import java.util.stream.Collectors;
  *   <li>It asks in which of its topics the group has no offset.
  *   <li>It looks up the start of their partitions.
  *   <li>It asks again. If a topic still has no offset, its starts lie before any record that the group must get.
+ *   <li>It commits the starts of each such topic at once, so that no crash leaves the group with only some of them.
  * </ol>
  */
 final class GroupStarts {
@@ -52,11 +54,38 @@ final class GroupStarts {
         List<CompletableFuture<Void>> asked = new ArrayList<>();
         fresh.forEach(topic -> topic.partitions().forEach(partition -> asked.add(lookUp(topic, partition))));
         asked.forEach(parts.loop()::await);
+        List<TopicInfo> stillFresh = withoutOffsets(fresh);
         offsets.keySet()
-                .retainAll(withoutOffsets(fresh).stream()
+                .retainAll(stillFresh.stream()
                         .flatMap(topic -> topic.partitions().stream())
                         .map(PartitionInfo::groupId)
                         .collect(Collectors.toSet()));
+        stillFresh.stream().map(this::commit).toList().forEach(parts.loop()::await);
+    }
+
+    /**
+     * Commits without a member, which only raises offsets. Two members that start together have both found their starts
+     * before the group had an offset, so either start is right.
+     */
+    private CompletableFuture<Void> commit(TopicInfo topic) {
+        CommitRequest.Builder request = CommitRequest.newBuilder().setGroup(group);
+        for (PartitionInfo partition : topic.partitions()) {
+            long start = of(partition.groupId());
+            if (start != Claim.NONE) {
+                request.addOffsetsBuilder()
+                        .setTopic(topic.name())
+                        .setPartition(partition.partition())
+                        .setGroupId(partition.groupId())
+                        .setOffset(start);
+            }
+        }
+        if (request.getOffsetsCount() == 0) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return coordinators
+                .change(group, "start of group '" + group + "'", GroupServiceGrpc.getCommitMethod(), request.build())
+                // A group with members refuses it. This member then commits the start of each partition that it gets.
+                .handle((response, refused) -> null);
     }
 
     private CompletableFuture<Void> lookUp(TopicInfo topic, PartitionInfo partition) {
