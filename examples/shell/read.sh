@@ -15,6 +15,7 @@ while true; do
     while IFS= read -r line; do
         case $line in
             'id: '*) id=${line#id: } ;;
+            'id:'*) id=${line#id:} ;; # No event, only a position that also tells of lost records.
             'event: '*) event=${line#event: } ;;
             'data: '*) data=${line#data: } ;;
             '{'*) refusal=$line ;; # The request itself is refused.

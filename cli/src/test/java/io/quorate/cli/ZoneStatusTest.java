@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli;
 
-import io.quorate.cli.base.ExitCode;
-import java.io.IOException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
+import io.quorate.cli.base.ExitCode;
 import io.quorate.node.server.QuorateServer;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
@@ -52,7 +52,10 @@ class ZoneStatusTest {
             assertEquals(ExitCode.PRECONDITION, refused.exitCode(), refused::toString);
             assertTrue(refused.err().contains("the loss of one zone would stop the registry"), refused::toString);
             assertEquals(0, cli.run("cluster", "resize", "3", "--dry-run").exitCode());
-            assertEquals(0, cli.run("cluster", "resize", "4", "--dry-run", "--ignore-zones").exitCode());
+            assertEquals(
+                    0,
+                    cli.run("cluster", "resize", "4", "--dry-run", "--ignore-zones")
+                            .exitCode());
         }
     }
 }

@@ -92,6 +92,10 @@ class RestoredHistoryTest {
     private static StoredCheckpoint lost;
     private static String token;
     private static List<String> eventIds;
+
+    /** The id with which a follower that has not asked for generations reconnects. */
+    private static String browsersLastId;
+
     private static List<String> cursors;
 
     private record Ran(int exitCode, String errors) {}
@@ -138,6 +142,7 @@ class RestoredHistoryTest {
                         .toList(),
                 ids(get(FOLLOW + "?maxRecords=4").body()),
                 "an id has a generation only on request");
+        browsersLastId = get(FOLLOW + "?maxRecords=4").body().replaceAll("(?s).*\nid: ?(\\S+).*", "$1");
         cursors = ids(get(WHOLE_TOPIC + "?follow=true&maxRecords=4").body());
         kafka = kafkaConsumer("none");
         kafka.seek(FOR_KAFKA, 0);
@@ -252,6 +257,9 @@ class RestoredHistoryTest {
                 browser.body());
         assertTrue(browser.body().contains("\"next_offset\":\"2\""), browser.body());
         assertEquals(409, get(FOLLOW, "Last-Event-ID", last).statusCode());
+        assertEquals(
+                409,
+                get(FOLLOW + "?maxRecords=1", "Last-Event-ID", browsersLastId).statusCode());
         String saved =
                 get(FOLLOW + "?maxRecords=1", "Last-Event-ID", eventIds.get(2)).body();
         assertTrue(saved.contains("\"value\":\"e\""), saved);

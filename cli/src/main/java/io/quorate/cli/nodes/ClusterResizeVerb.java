@@ -79,7 +79,8 @@ public final class ClusterResizeVerb extends MaintenanceVerb {
                 throw e.exitCode() == ExitCode.UNAVAILABLE ? e.withAdvice("repeat the command to go on") : e;
             }
             // The zones of new nodes are known only once these have joined.
-            plan.whyZoneIsNeeded(before, cluster.describe()).ifPresent(why -> terminal().error("warning: " + why));
+            plan.whyZoneIsNeeded(before, cluster.describe())
+                    .ifPresent(why -> terminal().error("warning: " + why));
             output.print(terminal(), "the cluster has the nodes " + plan.staying() + ", and is balanced");
         }
         return ExitCode.OK;

@@ -1,26 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.nodes;
 
-import java.util.stream.Stream;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import io.quorate.raft.log.NodeId;
-import io.quorate.node.cluster.zone.Zones;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.node.cluster.metadata.MetadataLimits;
+import io.quorate.node.cluster.zone.Zones;
 import io.quorate.node.config.HostPort;
 import io.quorate.node.feature.Feature;
+import io.quorate.raft.log.NodeId;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Node;
 import io.quorate.v1.NodeStanding;
 import io.quorate.v1.NodeState;
 import io.quorate.v1.Topic;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The changes that give a cluster a number of nodes. It follows from the cluster's state alone, so a second run goes on
@@ -87,13 +87,15 @@ record ResizePlan(List<Integer> staying, SortedMap<Integer, String> added, List<
         List<String> names = zones.namesOf(future);
         Map<String, Integer> copies = new LinkedHashMap<>();
         copies.put("the registry", votersOf(before));
-        before.getTopicsList().forEach(topic -> copies.put("topic \"" + topic.getName() + "\"", topic.getReplicationFactor()));
+        before.getTopicsList()
+                .forEach(topic -> copies.put("topic \"" + topic.getName() + "\"", topic.getReplicationFactor()));
         return copies.entrySet().stream()
                 .filter(group -> !names.isEmpty()
                         && zones.canSurvive(present, Math.min(group.getValue(), present.size()))
                         && !zones.canSurvive(future, Math.min(group.getValue(), future.size())))
                 .findFirst()
-                .map(group -> "with the nodes " + staying + " in the zones " + names + ", the loss of one zone would stop " + group.getKey());
+                .map(group -> "with the nodes " + staying + " in the zones " + names
+                        + ", the loss of one zone would stop " + group.getKey());
     }
 
     private static int votersOf(DescribeClusterResponse view) {

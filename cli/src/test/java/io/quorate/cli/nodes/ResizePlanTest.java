@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.nodes;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.stream.IntStream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -14,8 +11,11 @@ import io.quorate.v1.NodeState;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @DisplayName("A resize")
 class ResizePlanTest {
@@ -120,7 +120,8 @@ class ResizePlanTest {
         view.getNodesBuilder(3).setZone("zone-0");
 
         assertEquals(
-                Optional.of("with the nodes [1, 2, 3, 4] in the zones [zone-0, zone-1, zone-2], the loss of one zone would stop the registry"),
+                Optional.of(
+                        "with the nodes [1, 2, 3, 4] in the zones [zone-0, zone-1, zone-2], the loss of one zone would stop the registry"),
                 plan.whyZoneIsNeeded(before, view.build()));
     }
 

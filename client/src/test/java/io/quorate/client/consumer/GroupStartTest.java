@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.consumer;
 
-import java.util.Map;
 import static io.quorate.client.consumer.ScriptedCoordinator.grant;
 import static io.quorate.client.fake.FakeCluster.TOPIC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -13,6 +12,7 @@ import io.quorate.client.ReaderConfig.Position;
 import io.quorate.v1.GroupPartition;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

@@ -6,6 +6,13 @@ import java.util.OptionalLong;
 
 /** Takes appends for one partition, during one generation in which this node leads it. Event loop only. */
 public interface AppendTarget {
+    /**
+     * The base sequence that marks a batch whose producer id comes from an idempotency key. It stands for sequence 0.
+     * Released readers reject any other mark in a batch. It fits both versions, and is prime, so that a producer's
+     * batches rarely begin there.
+     */
+    long KEY_SEQUENCE = 2_000_000_003;
+
     /** The leader's generation when the target was opened. */
     long generation();
 

@@ -113,6 +113,12 @@ public enum Feature {
     /** A node reports on itself to its peers. They ask each node whose release knows this feature, before it is on. */
     NODE_REPORTS(2),
 
+    /** A partition remembers idempotency keys apart from its producers. Its state has version 3 once it has a key. */
+    SEPARATE_KEYS(3),
+
+    /** A follower over HTTP gets an id for reconnecting that has the generation of its last record. */
+    IDS_FOR_RECONNECTING(3),
+
     /** A search may begin at a timestamp. A node passes it on to leaders, and an older one would ignore the field. */
     SEARCH_BY_TIMESTAMP(3),
 

@@ -8,6 +8,7 @@ import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.quorate.node.api.OwnView;
 import io.quorate.node.door.login.Origin;
+import io.quorate.node.feature.Features;
 import io.quorate.node.protocol.http.HttpServer;
 import io.quorate.node.protocol.http.console.ConsoleFiles;
 import io.quorate.node.protocol.http.console.ConsoleLogin;
@@ -54,6 +55,7 @@ final class HttpPorts implements Backend {
     private final int clientPort;
     private final NodeMetrics metrics;
     private final Supplier<CompletableFuture<OwnView>> view;
+    private final Features features;
     private final NettyEventLoop loop;
     private final HttpServer server;
     private final CountDownLatch readsEnded = new CountDownLatch(1);
@@ -73,6 +75,7 @@ final class HttpPorts implements Backend {
             TrustedOrigin trustedOrigin,
             int clientPort,
             NodeMetrics metrics,
+            Features features,
             Supplier<CompletableFuture<OwnView>> view) {
         this.options = options;
         this.entrances = entrances;
@@ -80,6 +83,7 @@ final class HttpPorts implements Backend {
         this.clientPort = clientPort;
         this.metrics = metrics;
         this.view = view;
+        this.features = features;
         String thread = "quorate-" + options.settings().nodeId() + "-http";
         // This loop owns nothing of the log, so a bug on it need not stop the node.
         this.loop = new NettyEventLoop(thread, bug -> LOG.error("a task of the HTTP server failed", bug));
@@ -123,6 +127,11 @@ final class HttpPorts implements Backend {
 
     OptionalInt metricsPort() {
         return metricsPort;
+    }
+
+    @Override
+    public Features features() {
+        return features;
     }
 
     @Override

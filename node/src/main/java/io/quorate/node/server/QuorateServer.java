@@ -299,6 +299,7 @@ public final class QuorateServer implements AutoCloseable {
                 access.trustedOrigin(),
                 clientPort(),
                 counted,
+                transport.features(),
                 () -> CompletableFuture.supplyAsync(() -> counted.prepareScrape(api()), loop)));
         http.ifPresent(HttpPorts::open);
         kafka.ifPresent(port -> onLoop(() -> port.open(

@@ -105,6 +105,25 @@ class BatchVersionsTest {
     }
 
     @Test
+    @DisplayName(
+            "refuses the mark of an idempotency key until all nodes know it, and recognises a retry with or without it")
+    void keys() {
+        cluster.append(orders, batch(7, 0, 0, TEXT));
+        assertEquals(
+                Reason.FEATURE_NOT_ENABLED,
+                cluster.append(orders, batch(8, 0, AppendTarget.KEY_SEQUENCE, TEXT))
+                        .refusal
+                        .reason());
+
+        upgrade();
+
+        assertDuplicateAt(0, batch(7, 0, AppendTarget.KEY_SEQUENCE, TEXT));
+        send(target(cluster.leader(orders), orders), batch(8, 0, AppendTarget.KEY_SEQUENCE, TEXT));
+        assertDuplicateAt(1, batch(8, 0, AppendTarget.KEY_SEQUENCE, TEXT));
+        assertDuplicateAt(1, batch(8, 0, 0, TEXT));
+    }
+
+    @Test
     @DisplayName("recognises a batch that is repeated in the other version, with or without the feature")
     void otherVersion() {
         cluster.append(orders, batch(7, 0, 0, TEXT));

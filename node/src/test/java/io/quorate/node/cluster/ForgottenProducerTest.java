@@ -30,11 +30,15 @@ class ForgottenProducerTest {
 
     /** Appends one batch for each producer from {@code firstId} to {@code endId}, exclusive. */
     private void append(long firstId, long endId) {
+        append(firstId, endId, 0);
+    }
+
+    private void append(long firstId, long endId, long sequence) {
         AppendTarget target = target(cluster.leader(orders), orders);
         for (long from = firstId; from < endId; from += AT_ONCE) {
             List<VirtualCluster.Append> inFlight = new ArrayList<>();
             for (long id = from; id < Math.min(endId, from + AT_ONCE); id++) {
-                inFlight.add(send(target, batch(id, 0, 0, "x")));
+                inFlight.add(send(target, batch(id, 0, sequence, "x")));
             }
             cluster.await("answers", () -> inFlight.stream().allMatch(VirtualCluster.Append::isAnswered));
             inFlight.forEach(append -> assertNull(append.refusal));
@@ -59,6 +63,24 @@ class ForgottenProducerTest {
 
         assertNull(retry.refusal);
         assertEquals(began, retry.baseOffset);
+    }
+
+    @Test
+    @DisplayName("idempotency keys push out the oldest key and no producer, also after a restart")
+    void keys() {
+        cluster.append(orders, batch(FIRST, 2, 0, "x"));
+
+        append(SECOND, SECOND + ProducerTable.MAX_PRODUCERS + 1, AppendTarget.KEY_SEQUENCE);
+
+        for (int starts = 0; starts < 2; starts++) {
+            assertEquals(
+                    Reason.PRODUCER_FENCED,
+                    cluster.append(orders, batch(FIRST, 1, 0, "x")).refusal.reason());
+            assertEquals(Reason.UNKNOWN_PRODUCER, retry(SECOND, 0).refusal.reason());
+            assertTrue(retry(SECOND + 1, 0).duplicate);
+            cluster.node(1).crash();
+            cluster.node(1).start();
+        }
     }
 
     @Test

@@ -10,6 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.config.NodeConfigLoader;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.replication.partition.ProducerTable;
 import io.quorate.node.server.HttpUser.Answer;
 import io.quorate.node.testing.Await;
 import io.quorate.node.testing.FreePorts;
@@ -27,6 +29,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -266,6 +269,54 @@ class HttpApiTest {
         http.post(create("events") + "/records", A_AND_B);
         assertEquals(
                 "404 TOPIC_RECREATED", http.get(follow, "Last-Event-ID", id).refusal());
+    }
+
+    @Test
+    @DisplayName("gives a follower the generation for its next connection, and keeps two numbers in the id of an event")
+    void idForReconnecting() throws Exception {
+        String partition = create("reconnect");
+        http.post(partition + "/records", A_AND_B);
+        String follow = partition + "/follow?offset=0&maxRecords=1";
+        awaitHighestLevel();
+
+        String first = http.get(follow).body();
+        String second = http.get(follow, "Last-Event-ID", first.replaceAll("(?s).*\nid: ?(\\S+).*", "$1"))
+                .body();
+
+        assertTrue(first.matches("(?s).*\nid: (\\d+:1)\ndata: [^\n]+\n\nid:\\1@[1-9]\\d*\n\nevent: end.*"), first);
+        assertTrue(second.matches("(?s).*\nid: (\\d+:2)\ndata: [^\n]+\n\nid:\\1@[1-9]\\d*\n\nevent: end.*"), second);
+    }
+
+    @Test
+    @DisplayName("remembers a producer and its epoch after more idempotency keys than a partition remembers")
+    void keysBesideProducers() throws Exception {
+        String records = create("both") + "/records";
+        awaitHighestLevel();
+        http.post(records, "{'records':[{}],'producerId':5,'producerEpoch':2}");
+        ExecutorService clients = Executors.newFixedThreadPool(32);
+        List<Callable<Answer>> appends = IntStream.range(0, ProducerTable.MAX_PRODUCERS)
+                .<Callable<Answer>>mapToObj(key -> () -> http.post(records, "{'records':[{}]}", KEY, "key-" + key))
+                .toList();
+        for (Future<Answer> answer : clients.invokeAll(appends)) {
+            assertEquals("false", answer.get().at("duplicate"));
+        }
+        clients.shutdown();
+
+        assertEquals(
+                "409 PRODUCER_FENCED",
+                http.post(records, "{'records':[{}],'producerId':5,'producerEpoch':1}")
+                        .refusal());
+        assertEquals(
+                "true", http.post(records, "{'records':[{}]}", KEY, "key-0").at("duplicate"));
+    }
+
+    /** A new cluster enables its features just after its first election. */
+    private static void awaitHighestLevel() {
+        Await.until(
+                "the highest feature level",
+                () -> assertDoesNotThrow(
+                                () -> Integer.parseInt(http.get("/v1/cluster").at("featureLevel")))
+                        == Feature.HIGHEST_LEVEL);
     }
 
     @Test

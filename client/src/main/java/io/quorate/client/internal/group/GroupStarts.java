@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.group;
 
-import io.quorate.v1.CommitRequest;
 import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.internal.consumer.Claim;
 import io.quorate.client.internal.consumer.ConsumerParts;
 import io.quorate.client.internal.reader.ReadStart;
 import io.quorate.client.internal.route.ReadSource;
+import io.quorate.v1.CommitRequest;
 import io.quorate.v1.GetOffsetsRequest;
 import io.quorate.v1.GroupPartition;
 import io.quorate.v1.GroupServiceGrpc;

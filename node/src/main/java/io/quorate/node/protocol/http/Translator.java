@@ -168,11 +168,11 @@ final class Translator {
             ReadRequest whole = read.toBuilder()
                     .setFollow(route.kind() == Route.Kind.EVENTS)
                     .build();
-            stream(exchange, new RecordStream(exchange, calls, whole));
+            stream(exchange, new RecordStream(exchange, calls, backend.features(), whole));
         } else if (request instanceof WatchClusterRequest watch) {
             stream(exchange, new WatchStream(exchange, calls, watch));
         } else if (request instanceof AppendRequest append && key.isPresent()) {
-            KeyedAppend.start(exchange, calls, append, key.get(), reply);
+            KeyedAppend.start(exchange, calls, backend.features(), append, key.get(), reply);
         } else if (key.isPresent() && !route.method().equals("GET")) {
             throw new BadInputException(KeyedAppend.HEADER, "works only for appends; leave it out");
         } else {

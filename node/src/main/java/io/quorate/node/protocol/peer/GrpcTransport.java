@@ -13,6 +13,7 @@ import io.quorate.internal.v1.Hello;
 import io.quorate.internal.v1.PeerFrame;
 import io.quorate.internal.v1.PeerServiceGrpc;
 import io.quorate.node.config.HostPort;
+import io.quorate.node.feature.Features;
 import io.quorate.node.protocol.peer.PeerCodec.MalformedMessageException;
 import io.quorate.node.protocol.rpc.AliasingMarshaller;
 import io.quorate.node.protocol.rpc.NetworkThread;
@@ -77,7 +78,7 @@ public final class GrpcTransport implements Transport {
 
     private boolean closed;
     private long malformedFrames;
-    private int requiredLevel;
+    private volatile int requiredLevel;
 
     /** Whether an inbound stream is accepted after its hello. */
     sealed interface Admission {
@@ -110,7 +111,7 @@ public final class GrpcTransport implements Transport {
             Prng prng,
             Runnable onDamagedFrame) {
         this.loop = loop;
-        this.checksums = new WireChecksums(loop, feature -> requiredLevel >= feature.level(), onDamagedFrame);
+        this.checksums = new WireChecksums(loop, features(), onDamagedFrame);
         this.dialer = new Dialer(loop, network, tls, checksums);
         this.prng = prng;
         this.forwardChannels =
@@ -232,6 +233,11 @@ public final class GrpcTransport implements Transport {
             unflushed.remove(link);
             link.close(Status.FAILED_PRECONDITION.withDescription(peer + " does not belong to the cluster any more"));
         }
+    }
+
+    /** The features that every connected peer knows. Any thread. */
+    public Features features() {
+        return feature -> requiredLevel >= feature.level();
     }
 
     @Override

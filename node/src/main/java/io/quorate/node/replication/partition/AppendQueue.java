@@ -110,8 +110,20 @@ final class AppendQueue {
         return waiting.isEmpty();
     }
 
-    /** Returns the header with its full sequence, as the other methods need it. */
+    /** Returns the header with its full sequence, as the other methods need it. That of an idempotency key is 0. */
     BatchHeader widen(BatchHeader header) {
+        if (applied.isKey(header)) {
+            return new BatchHeader(
+                    header.sizeBytes(),
+                    header.attributes(),
+                    header.recordCount(),
+                    header.producerId(),
+                    header.producerEpoch(),
+                    0,
+                    header.baseTimestamp(),
+                    header.maxTimestamp(),
+                    header.version());
+        }
         return header.widenedNear(nextSequence(header));
     }
 

@@ -329,6 +329,12 @@ final class PartitionAppends {
             queue.addRefusal(sender, listener, PartitionRefusals.version2NotEnabled());
             return;
         }
+        if (header.baseSequence() == 0
+                && !features.isOn(Feature.SEPARATE_KEYS)
+                && machine.producers().isKey(BatchHeader.read(batch.array(), batch.arrayOffset()))) {
+            queue.addRefusal(sender, listener, PartitionRefusals.keysNotEnabled());
+            return;
+        }
         long nowMillis = time.millis();
         ProposeResult result = replica.propose(new Proposal(EntryType.RECORDS, header.recordCount(), nowMillis, batch));
         if (result instanceof ProposeResult.Admitted admitted) {

@@ -18,6 +18,7 @@ import java.util.Optional;
  *             then each producer, the one that appended least recently first:
  *             producer id (8) | epoch (4) | number of ranges (4) | ranges: first sequence, count, base offset (24 each)
  *             version 2, only after a doubt: the same, and then the two offsets of the doubt (16)
+ *             version 3, only with idempotency keys: as version 2, and then the number of keys (4) and each as a producer
  * </pre>
  */
 final class PartitionCodec {
@@ -25,9 +26,10 @@ final class PartitionCodec {
     private static final byte TRIM = 1;
     private static final byte DOUBT = 2;
     private static final byte VERSION_WITH_DOUBT = 2;
+    private static final byte VERSION_WITH_KEYS = 3;
     private static final int DOUBT_BYTES = 2 * Long.BYTES;
     private static final int TRIM_BYTES = 2 + 2 * Long.BYTES;
-    private static final int STATE_BYTES = 1 + 2 * Long.BYTES + Integer.BYTES;
+    private static final int STATE_BYTES = 1 + 2 * Long.BYTES;
     private static final int PRODUCER_BYTES = Long.BYTES + 2 * Integer.BYTES;
     private static final int NUMBERS_PER_RANGE = 3;
     private static final int RANGE_BYTES = NUMBERS_PER_RANGE * Long.BYTES;
@@ -71,25 +73,39 @@ final class PartitionCodec {
     }
 
     static Payload encode(Trim begin, ProducerTable.View producers) {
-        boolean hasDoubt = !producers.doubt().equals(Doubt.NONE);
-        int[] size = {STATE_BYTES + (hasDoubt ? DOUBT_BYTES : 0)};
-        producers.forEach((id, epoch, ranges, count) -> size[0] += PRODUCER_BYTES + count * RANGE_BYTES);
-        ByteBuffer bytes = ByteBuffer.allocate(size[0])
-                .put(hasDoubt ? VERSION_WITH_DOUBT : VERSION)
+        ProducerTable.View keys = producers.keys();
+        boolean hasKeys = keys.size() > 0;
+        boolean hasDoubt = hasKeys || !producers.doubt().equals(Doubt.NONE);
+        ByteBuffer bytes = ByteBuffer.allocate(
+                        STATE_BYTES + sizeOf(producers) + (hasDoubt ? DOUBT_BYTES : 0) + (hasKeys ? sizeOf(keys) : 0))
+                .put(hasKeys ? VERSION_WITH_KEYS : hasDoubt ? VERSION_WITH_DOUBT : VERSION)
                 .putLong(begin.lowWatermark())
-                .putLong(begin.keepFromIndex())
-                .putInt(producers.size());
+                .putLong(begin.keepFromIndex());
+        write(producers, bytes);
+        if (hasDoubt) {
+            bytes.putLong(producers.doubt().fromOffset())
+                    .putLong(producers.doubt().toOffset());
+        }
+        if (hasKeys) {
+            write(keys, bytes);
+        }
+        return Payload.wrap(bytes.array());
+    }
+
+    private static int sizeOf(ProducerTable.View producers) {
+        int[] size = {Integer.BYTES};
+        producers.forEach((id, epoch, ranges, count) -> size[0] += PRODUCER_BYTES + count * RANGE_BYTES);
+        return size[0];
+    }
+
+    private static void write(ProducerTable.View producers, ByteBuffer bytes) {
+        bytes.putInt(producers.size());
         producers.forEach((id, epoch, ranges, count) -> {
             bytes.putLong(id).putInt(epoch).putInt(count);
             for (int number = 0; number < count * NUMBERS_PER_RANGE; number++) {
                 bytes.putLong(ranges[number]);
             }
         });
-        if (hasDoubt) {
-            bytes.putLong(producers.doubt().fromOffset())
-                    .putLong(producers.doubt().toOffset());
-        }
-        return Payload.wrap(bytes.array());
     }
 
     /**
@@ -109,17 +125,16 @@ final class PartitionCodec {
         ByteBuffer bytes = bytesOf(payload);
         try {
             byte version = bytes.get();
-            if (version != VERSION && version != VERSION_WITH_DOUBT) {
+            if (version < VERSION || version > VERSION_WITH_KEYS) {
                 throw new IllegalArgumentException("partition state that a newer release wrote");
             }
             Trim begin = new Trim(bytes.getLong(), bytes.getLong());
-            for (int left = bytes.getInt(); left > 0; left--) {
-                long id = bytes.getLong();
-                int epoch = bytes.getInt();
-                producers.restore(id, epoch, ranges(bytes));
-            }
-            if (version == VERSION_WITH_DOUBT) {
+            restore(bytes, false, producers);
+            if (version >= VERSION_WITH_DOUBT) {
                 producers.doubt(new Doubt(bytes.getLong(), bytes.getLong()));
+            }
+            if (version == VERSION_WITH_KEYS) {
+                restore(bytes, true, producers);
             }
             if (bytes.hasRemaining()) {
                 throw new IllegalArgumentException(bytes.remaining() + " bytes too many in a partition's state");
@@ -128,6 +143,14 @@ final class PartitionCodec {
         } catch (BufferUnderflowException tooShort) {
             throw new IllegalArgumentException(
                     "a partition's state of " + payload.size() + " bytes is cut off", tooShort);
+        }
+    }
+
+    private static void restore(ByteBuffer bytes, boolean areKeys, ProducerTable producers) {
+        for (int left = bytes.getInt(); left > 0; left--) {
+            long id = bytes.getLong();
+            int epoch = bytes.getInt();
+            producers.restore(id, areKeys, epoch, ranges(bytes));
         }
     }
 

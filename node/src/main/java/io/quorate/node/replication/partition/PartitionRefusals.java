@@ -276,6 +276,13 @@ public final class PartitionRefusals {
                         + " finish the upgrade (see quorate cluster status)");
     }
 
+    static Refusal keysNotEnabled() {
+        return Refusal.of(
+                Reason.FEATURE_NOT_ENABLED,
+                "this sequence marks an idempotency key, which is accepted once all nodes of the cluster know that;"
+                        + " start at sequence 0, or finish the upgrade (see quorate cluster status)");
+    }
+
     static Refusal offsetConflict(GroupName group, long expected, long actual) {
         return Refusal.of(
                         Reason.OFFSET_CONFLICT,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.api.AppendTarget;
 import io.quorate.wire.BatchHeader;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * oldest range, or the producer that appended least recently. A newer epoch starts again at sequence 0 and drops the
  * ranges of the older one.
  *
+ * <p>An idempotency key is a producer with one batch, which is marked by {@link AppendTarget#KEY_SEQUENCE}. Keys are
+ * remembered and forgotten apart from the producers, so that they cannot push out a producer's epoch.
+ *
  * <p>The table keeps sequences of 64 bits. It widens the 31 bits of a batch of version 2, so a batch is recognised in
  * either version.
  *
@@ -33,9 +37,13 @@ public final class ProducerTable {
     public static final int MAX_RANGES_PER_PRODUCER = 64;
     public static final int MAX_PRODUCERS = 10_000;
 
+    /** A producer that has counted this far means {@link AppendTarget#KEY_SEQUENCE} as its own sequence. */
+    private static final long FAR_SEQUENCE = 1L << 30;
+
     /** One producer's window of ranges. */
     private static final class Producer {
         final long id;
+        final boolean isKey;
         /** The number of views when this object was created. Only later views can contain it. */
         final int views;
 
@@ -45,20 +53,21 @@ public final class ProducerTable {
 
         int size;
 
-        Producer(long id, int views, int epoch, long[] ranges, int size) {
+        Producer(long id, boolean isKey, int views, int epoch, long[] ranges, int size) {
             this.id = id;
+            this.isKey = isKey;
             this.views = views;
             this.epoch = epoch;
             this.ranges = ranges;
             this.size = size;
         }
 
-        Producer(long id, int views, int epoch) {
-            this(id, views, epoch, new long[3], 0);
+        Producer(long id, boolean isKey, int views, int epoch) {
+            this(id, isKey, views, epoch, new long[3], 0);
         }
 
         Producer copy(int newViews) {
-            return new Producer(id, newViews, epoch, Arrays.copyOf(ranges, 3 * size), size);
+            return new Producer(id, isKey, newViews, epoch, Arrays.copyOf(ranges, 3 * size), size);
         }
 
         long first(int range) {
@@ -108,7 +117,10 @@ public final class ProducerTable {
     /** The producer that appended least recently comes first. */
     private final Map<Long, Producer> producers = new LinkedHashMap<>();
 
-    /** The last of {@link #producers}. Most batches come from it, and then need no look-up. */
+    /** In the same order, and with the same limit. No id is in both maps. */
+    private final Map<Long, Producer> keys = new LinkedHashMap<>();
+
+    /** The last of one of the maps. Most batches come from it, and then need no look-up. */
     private @Nullable Producer latest;
 
     private int views;
@@ -133,12 +145,19 @@ public final class ProducerTable {
     /** An immutable copy of the table. Any thread. */
     static final class View {
         private final Producer[] producers;
+        private final Producer[] keys;
 
         private final Doubt doubt;
 
-        private View(Producer[] producers, Doubt doubt) {
+        private View(Producer[] producers, Producer[] keys, Doubt doubt) {
+            this.keys = keys;
             this.producers = producers;
             this.doubt = doubt;
+        }
+
+        /** The keys, as the producers of a view of their own. */
+        View keys() {
+            return new View(keys, new Producer[0], Doubt.NONE);
         }
 
         Doubt doubt() {
@@ -158,7 +177,8 @@ public final class ProducerTable {
 
     View view() {
         views++;
-        return new View(producers.values().toArray(new Producer[0]), doubt);
+        return new View(
+                producers.values().toArray(new Producer[0]), keys.values().toArray(new Producer[0]), doubt);
     }
 
     /** Adds to the doubted offsets. */
@@ -167,42 +187,61 @@ public final class ProducerTable {
     }
 
     /**
-     * Adds a producer from a snapshot. Call in the order of {@link View#forEach}.
+     * Adds a producer or a key from a snapshot. Call in the order of {@link View#forEach}.
      *
      * @throws IllegalArgumentException if the producer is in the table already, is malformed or exceeds a limit
      */
-    void restore(long producerId, int epoch, long[] ranges) {
+    void restore(long producerId, boolean isKey, int epoch, long[] ranges) {
+        Map<Long, Producer> table = isKey ? keys : producers;
         int size = ranges.length / 3;
         if (producerId == 0
-                || producers.containsKey(producerId)
-                || producers.size() == maxProducers
+                || find(producerId) != null
+                || table.size() == maxProducers
                 || size == 0
-                || size > maxRanges
+                || size > maxRangesOf(isKey)
                 || ranges.length % 3 != 0) {
             throw new IllegalArgumentException("producer " + Long.toUnsignedString(producerId) + " with "
-                    + ranges.length + " numbers is not valid in a table of " + producers.size() + " producers");
+                    + ranges.length + " numbers is not valid in a table of " + table.size() + " producers");
         }
-        latest = new Producer(producerId, views, epoch, ranges.clone(), size);
-        producers.put(producerId, latest);
+        latest = new Producer(producerId, isKey, views, epoch, ranges.clone(), size);
+        table.put(producerId, latest);
+    }
+
+    private int maxRangesOf(boolean isKey) {
+        return isKey ? 1 : maxRanges;
     }
 
     public int size() {
         return producers.size();
     }
 
-    /** Only a full table has forgotten producers. */
+    /** Only a full table has forgotten producers or keys. */
     boolean isFull() {
-        return producers.size() == maxProducers;
+        return producers.size() == maxProducers || keys.size() == maxProducers;
     }
 
     void clear() {
         producers.clear();
+        keys.clear();
         doubt = Doubt.NONE;
         latest = null;
     }
 
     private @Nullable Producer find(long producerId) {
-        return latest != null && latest.id == producerId ? latest : producers.get(producerId);
+        if (latest != null && latest.id == producerId) {
+            return latest;
+        }
+        Producer producer = producers.get(producerId);
+        return producer != null ? producer : keys.get(producerId);
+    }
+
+    /** Whether a batch, as it was sent, is that of an idempotency key. */
+    boolean isKey(BatchHeader header) {
+        if (header.baseSequence() != AppendTarget.KEY_SEQUENCE || header.producerId() == 0) {
+            return false;
+        }
+        Producer producer = find(header.producerId());
+        return producer == null || producer.nextSequence() < FAR_SEQUENCE;
     }
 
     /** The sequence that follows the last batch of this producer and epoch; 0 if there is none. */
@@ -211,7 +250,7 @@ public final class ProducerTable {
         return producer == null || producer.epoch != epoch ? 0 : producer.nextSequence();
     }
 
-    /** Tells whether a batch is new, a duplicate or out of sequence. Does not change the table. */
+    /** Tells whether a batch is new, a duplicate or out of sequence; a key must have sequence 0. Changes nothing. */
     public ProducerVerdict check(BatchHeader header) {
         if (header.producerId() == 0) {
             return ProducerVerdict.New.INSTANCE;
@@ -255,10 +294,16 @@ public final class ProducerTable {
      * forgotten producer appended less recently than all producers in the table.
      */
     boolean mayHaveForgotten(long producerId, long sinceOffset) {
-        if (producerId == 0 || producers.containsKey(producerId) || !isFull()) {
+        return producerId != 0
+                && find(producerId) == null
+                && (hasForgottenSince(producers, sinceOffset) || hasForgottenSince(keys, sinceOffset));
+    }
+
+    private boolean hasForgottenSince(Map<Long, Producer> table, long sinceOffset) {
+        if (table.size() < maxProducers) {
             return false;
         }
-        Producer leastRecent = producers.values().iterator().next();
+        Producer leastRecent = table.values().iterator().next();
         return sinceOffset < leastRecent.endOffset();
     }
 
@@ -275,32 +320,35 @@ public final class ProducerTable {
         if (header.producerId() == 0) {
             return;
         }
+        boolean isKey = isKey(header);
         Producer producer = latest;
         if (producer == null || producer.id != header.producerId() || producer.views != views) {
-            producer = makeLatest(header);
+            producer = makeLatest(header, isKey);
         }
         if (producer.epoch != header.producerEpoch()) {
             producer.epoch = header.producerEpoch();
             producer.size = 0;
         }
-        long first = header.widenedNear(producer.nextSequence()).baseSequence();
-        producer.add(first, header.recordCount(), baseOffset, maxRanges);
+        long first = isKey ? 0 : header.widenedNear(producer.nextSequence()).baseSequence();
+        producer.add(first, header.recordCount(), baseOffset, maxRangesOf(producer.isKey));
     }
 
     /** Moves the batch's producer to the end of the table, in a form that no view shares. */
-    private Producer makeLatest(BatchHeader header) {
-        Producer producer = producers.remove(header.producerId());
+    private Producer makeLatest(BatchHeader header, boolean isKey) {
+        Producer known = find(header.producerId());
+        Map<Long, Producer> table = (known == null ? isKey : known.isKey) ? keys : producers;
+        Producer producer = table.remove(header.producerId());
         if (producer == null) {
-            if (producers.size() == maxProducers) {
-                Iterator<Producer> leastRecent = producers.values().iterator();
+            if (table.size() == maxProducers) {
+                Iterator<Producer> leastRecent = table.values().iterator();
                 leastRecent.next();
                 leastRecent.remove();
             }
-            producer = new Producer(header.producerId(), views, header.producerEpoch());
+            producer = new Producer(header.producerId(), isKey, views, header.producerEpoch());
         } else if (producer.views != views) {
             producer = producer.copy(views);
         }
-        producers.put(header.producerId(), producer);
+        table.put(header.producerId(), producer);
         latest = producer;
         return producer;
     }

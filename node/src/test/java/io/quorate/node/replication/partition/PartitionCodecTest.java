@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
 import java.util.Arrays;
+import java.util.HexFormat;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -49,6 +50,41 @@ class PartitionCodecTest {
         assertEquals(new ProducerVerdict.Duplicate(113), read.check(batch(-5, 2, 12, 3)));
         assertEquals(ProducerVerdict.New.INSTANCE, read.check(batch(7, 0, 1, 1)));
         assertEquals(written, PartitionCodec.encode(new Trim(12, 3), read.view()));
+    }
+
+    @Test
+    @DisplayName("a state has version 3 only with an idempotency key, and then has exactly the stored bytes")
+    void keys() {
+        byte[] stored = HexFormat.of()
+                .parseHex("03" + "000000000000000c" + "0000000000000003"
+                        + "00000001" + "0000000000000007" + "00000002" + "00000001"
+                        + "0000000000000000" + "0000000000000001" + "0000000000000064"
+                        + "0000000000000000" + "0000000000000000"
+                        + "00000001" + "0000000000000009" + "00000000" + "00000001"
+                        + "0000000000000000" + "0000000000000005" + "0000000000000065");
+        ProducerTable table = new ProducerTable();
+        table.append(batch(7, 2, 0, 1), 100);
+        assertEquals(1, bytes(PartitionCodec.encode(new Trim(12, 3), table.view()))[0]);
+        table.append(batch(9, 0, 2_000_000_003, 5), 101);
+        ProducerTable read = new ProducerTable();
+
+        PartitionCodec.decodeState(Payload.wrap(stored), read);
+
+        assertEquals(Payload.wrap(stored), PartitionCodec.encode(new Trim(12, 3), table.view()));
+        assertEquals(Payload.wrap(stored), PartitionCodec.encode(new Trim(12, 3), read.view()));
+        assertEquals(new ProducerVerdict.Duplicate(101), read.check(batch(9, 0, 0, 5)));
+    }
+
+    @Test
+    @DisplayName("a producer that counts up to the sequence that marks a key stays a producer")
+    void farProducer() {
+        ProducerTable table = new ProducerTable();
+        table.append(batch(7, 0, 0, 2_000_000_003), 0);
+
+        table.append(batch(7, 0, 2_000_000_003, 2), 2_000_000_003);
+
+        assertEquals(2_000_000_005, table.nextSequence(7, 0));
+        assertEquals(1, bytes(PartitionCodec.encode(new Trim(0, 0), table.view()))[0]);
     }
 
     @Test

@@ -4,6 +4,7 @@ package io.quorate.node.protocol.http.exchange;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Metadata;
+import io.quorate.node.feature.Features;
 import io.quorate.node.protocol.port.RefusedHandshake;
 import java.net.SocketAddress;
 import java.util.Optional;
@@ -31,6 +32,11 @@ public interface Backend {
     int maxBatchBytes();
 
     String version();
+
+    /** The features of the cluster, as far as this node knows. */
+    default Features features() {
+        return feature -> false;
+    }
 
     /** Whether a read needs HTTP/1.1, which marks the end of a whole response. */
     default boolean refusesReadsOverHttp10() {

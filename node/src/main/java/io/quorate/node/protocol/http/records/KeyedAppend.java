@@ -7,7 +7,10 @@ import com.google.common.hash.HashCode;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.Message;
+import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.feature.Features;
 import io.quorate.node.protocol.http.exchange.Exchange;
 import io.quorate.node.protocol.http.exchange.NodeCalls;
 import io.quorate.node.protocol.http.exchange.Problem;
@@ -27,7 +30,7 @@ import org.eclipse.jetty.http.HttpStatus;
 
 /**
  * Appends with an Idempotency-Key. The hash of the key is the id of a producer that writes only this batch. Producers
- * are part of the replicated log, so every later leader recognises the key, until the partition forgets the producer.
+ * are part of the replicated log, so every later leader recognises the key, until the partition forgets it.
  *
  * <p>A leader of an older release compares only ids and sequences. It would acknowledge other records under a used key
  * without storing them. So the records of a duplicate are read back and compared. HTTP loop only.
@@ -72,16 +75,26 @@ public final class KeyedAppend implements ResumingRead.Sink {
     }
 
     public static void start(
-            Exchange exchange, NodeCalls calls, AppendRequest request, String key, Consumer<Message> reply) {
+            Exchange exchange,
+            NodeCalls calls,
+            Features features,
+            AppendRequest request,
+            String key,
+            Consumer<Message> reply) {
         PlainRecords records = request.getRecords();
         if (records.getProducerId() != 0 || records.getProducerEpoch() != 0 || records.getBaseSequence() != 0) {
             throw new BadInputException(
                     HEADER, "conflicts with producerId, producerEpoch and baseSequence; use the key or these");
         }
         AppendRequest keyed = request.toBuilder()
-                .setRecords(records.toBuilder().setProducerId(producerIdOf(key)))
+                .setRecords(records.toBuilder().setProducerId(producerIdOf(key)).setBaseSequence(sequence(features)))
                 .build();
         send(exchange, calls, new ResponseMemory(exchange, 0), keyed, reply::accept, exchange::refuse);
+    }
+
+    /** The base sequence of a batch with a key. A partition recognises a retry that has the other one. */
+    static long sequence(Features features) {
+        return features.isOn(Feature.SEPARATE_KEYS) ? AppendTarget.KEY_SEQUENCE : 0;
     }
 
     /** Appends a batch whose producer id comes from a key. */

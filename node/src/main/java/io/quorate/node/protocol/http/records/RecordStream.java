@@ -5,6 +5,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.feature.Features;
 import io.quorate.node.protocol.http.exchange.Exchange;
 import io.quorate.node.protocol.http.exchange.NodeCalls;
 import io.quorate.node.protocol.http.exchange.Problem;
@@ -33,25 +35,35 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The id of an event is the position after it: the partition's group id, the next offset, and on request the
  * generation of the record before that. So a client that resumes notices a topic that was created again, or restored.
+ *
+ * <p>Programs split an id of two numbers, so it cannot simply get a third. Instead, a block without data follows the
+ * event, with an id such as {@code 7:42@3}. By the rules of server-sent events, that block is no event, but a client
+ * sends its id when it reconnects.
  */
 public final class RecordStream extends StreamedResponse implements ResumingRead.Sink {
     private static final Shape RECORD = Shape.of(ReadRecord.getDescriptor());
-    private static final Pattern POSITION = Pattern.compile("([1-9][0-9]{0,17}):([0-9]{1,18})(?::([0-9]{1,18}))?");
+    private static final Pattern POSITION = Pattern.compile("([1-9][0-9]{0,17}):([0-9]{1,18})(?:([:@])([0-9]{1,18}))?");
 
     private final NodeCalls calls;
+    private final Features features;
     private final ReadRequest.Builder request;
     private @Nullable ResumingRead read;
 
     /** For the next id; 0 if unknown. */
     private long lastGeneration;
 
-    /** Only on request, since programs split an id in two, and only once all nodes take such an id. */
+    /** Whether the client has asked for generations in the ids of events, by its query or by resuming at such an id. */
+    private boolean wantsGenerations;
+
+    /** True once all nodes take such an id. */
     private boolean namesGenerations;
 
-    public RecordStream(Exchange exchange, NodeCalls calls, ReadRequest request) {
+    public RecordStream(Exchange exchange, NodeCalls calls, Features features, ReadRequest request) {
         super(exchange, request.getFollow() ? EVENTS : LINES);
         this.calls = calls;
+        this.features = features;
         this.request = request.toBuilder();
+        this.wantsGenerations = request.hasLastGeneration();
     }
 
     @Override
@@ -92,7 +104,8 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
         }
         request.setGroupId(Long.parseLong(position.group(1))).setOffset(Long.parseLong(position.group(2)));
         if (position.group(3) != null) {
-            request.setLastGeneration(Long.parseLong(position.group(3)));
+            request.setLastGeneration(Long.parseLong(position.group(4)));
+            wantsGenerations |= position.group(3).equals(":");
         } else if (request.hasLastGeneration()) {
             request.setLastGeneration(0);
         }
@@ -125,7 +138,7 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
         }
         JsonOutput piece = new JsonOutput();
         boolean first = !hasBegun();
-        namesGenerations |= request.hasLastGeneration() && response.hasLastGeneration();
+        namesGenerations |= wantsGenerations && response.hasLastGeneration();
         if (response.getRecordsCount() == 0) {
             lastGeneration = ResumingRead.generationAfter(response, lastGeneration);
         }
@@ -149,10 +162,11 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
         // The first event gives the client a position, even if it gets no record before it reconnects. A session gets
         // its token before the records that the token covers.
         if (events && (first || response.getRecordsCount() == 0 || response.hasSessionToken())) {
+            long nextOffset = response.getNextOffset() - response.getRecordsCount();
             piece.raw(first ? RECONNECT_SOON : "")
-                    .raw("event: watermarks\n" + idAndData(response.getNextOffset() - response.getRecordsCount()))
+                    .raw("event: watermarks\n" + idAndData(nextOffset))
                     .tree(marksIn(response))
-                    .raw("\n\n");
+                    .raw(endOfEvent(nextOffset));
         }
         send(piece, response.getRecordsList().iterator());
     }
@@ -179,7 +193,7 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
                 lastGeneration = record.getGeneration();
                 piece.raw(idAndData(record.getOffset() + 1))
                         .message(RECORD, record)
-                        .raw("\n\n");
+                        .raw(endOfEvent(record.getOffset() + 1));
             } else {
                 piece.message(RECORD, record).raw("\n");
             }
@@ -198,6 +212,13 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
     private String idAndData(long nextOffset) {
         String generation = namesGenerations && lastGeneration > 0 ? ":" + lastGeneration : "";
         return "id: " + request.getGroupId() + ":" + nextOffset + generation + "\ndata: ";
+    }
+
+    /** The space after "id:" is optional. Without it, a script that picks the lines with "id: " sees only events. */
+    private String endOfEvent(long nextOffset) {
+        return namesGenerations || lastGeneration == 0 || !features.isOn(Feature.IDS_FOR_RECONNECTING)
+                ? "\n\n"
+                : "\n\nid:" + request.getGroupId() + ":" + nextOffset + "@" + lastGeneration + "\n\n";
     }
 
     @Override

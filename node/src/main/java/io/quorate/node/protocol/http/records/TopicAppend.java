@@ -80,6 +80,8 @@ public final class TopicAppend {
     /** 0 without an idempotency key. */
     private final long producerId;
 
+    private final long sequence;
+
     /** Chooses the partition of the records without a key. A retry must choose the same one. */
     private final long keyless;
 
@@ -100,6 +102,7 @@ public final class TopicAppend {
         this.memory = new ResponseMemory(exchange, footprint(request));
         this.producerId =
                 KeyedAppend.keyOf(exchange).map(KeyedAppend::topicProducerIdOf).orElse(0L);
+        this.sequence = producerId == 0 ? 0 : KeyedAppend.sequence(backend.features());
         this.keyless = producerId == 0 ? turn : producerId;
     }
 
@@ -215,7 +218,10 @@ public final class TopicAppend {
         for (Map.Entry<Integer, Batch> entry : batches.entrySet()) {
             Batch batch = entry.getValue();
             batch.result.setPartition(entry.getKey()).setCount(batch.records.getRecordsCount());
-            batch.records.setProducerId(producerId).setProducerEpoch(producerId == 0 ? 0 : partitions);
+            batch.records
+                    .setProducerId(producerId)
+                    .setProducerEpoch(producerId == 0 ? 0 : partitions)
+                    .setBaseSequence(sequence);
             int sizeBytes = batch.records.build().getSerializedSize();
             if (sizeBytes > maxRequestBytes) {
                 exchange.refuse(Problem.tooLarge(
