@@ -107,6 +107,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.6</logback.version>
+    <commonmark.version>0.33.0</commonmark.version>
     <fastcsv.version>4.4.0</fastcsv.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>

@@ -1,6 +1,7 @@
 # Prometheus's alerts for Quorate; see docs/guides/monitoring.md#alerts.
 # Each cluster needs a scrape job of its own, whose name begins with "quorate".
-# runbook_url is a path in the source tree and in the release archive. console is a path at a node's HTTP port.
+# runbook_url leads to the manual that each node serves. Replace localhost:7600 with an address that your browser reaches.
+# console is a path at a node's HTTP port.
 groups:
   - name: quorate-availability
     rules:
@@ -13,7 +14,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Prometheus reaches no node of the cluster {{ $labels.job }}.
-          runbook_url: docs/guides/troubleshooting.md#all-nodes-are-down
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#all-nodes-are-down
 
       - alert: QuorateMajorityLost
         expr: max by (job) (quorate_registry_leader_id) == 0
@@ -21,7 +22,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No node of {{ $labels.job }} knows a leader of the registry, so a majority of its voters is probably missing. Bring them back; if their disks are lost for good, use quorate recover.
-          runbook_url: docs/guides/troubleshooting.md#a-lost-majority
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-lost-majority
           console: /console/
 
       # A node that is cut off knows no leaders at all, so only nodes that hear the registry's leader count.
@@ -31,7 +32,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $value }} partitions of {{ $labels.job }} have no leader and take no appends.'
-          runbook_url: docs/guides/troubleshooting.md#a-partition-has-no-leader
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-partition-has-no-leader
           console: /console/#/topics
 
       - alert: QuorateNoSpareReplica
@@ -40,7 +41,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: One more failure stops the appends to {{ $value }} partitions of {{ $labels.job }}.
-          runbook_url: docs/guides/troubleshooting.md#a-node-is-down
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-node-is-down
           console: /console/#/nodes
 
       - alert: QuorateNodeDown
@@ -49,7 +50,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: No other node of {{ $labels.job }} hears node {{ $labels.peer }}.
-          runbook_url: docs/guides/troubleshooting.md#a-node-is-down
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-node-is-down
           console: /console/#/nodes/{{ $labels.peer }}
 
       - alert: QuorateNodeNotScraped
@@ -58,7 +59,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Prometheus cannot scrape {{ $labels.instance }}.
-          runbook_url: docs/guides/troubleshooting.md#a-node-is-down
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-node-is-down
           console: /console/#/nodes
 
       - alert: QuorateNodeNotAdmitted
@@ -67,7 +68,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} runs, but takes no part in the cluster.'
-          runbook_url: docs/guides/troubleshooting.md#a-node-is-not-admitted
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-node-is-not-admitted
           console: /console/#/nodes
 
       # The registry elects too, hence the 1.
@@ -77,7 +78,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The partitions of {{ $labels.job }} have changed their leader more than four times in 15 minutes, on average.
-          runbook_url: docs/guides/troubleshooting.md#leaders-change-often
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#leaders-change-often
           console: /console/#/timeline
 
   - name: quorate-storage
@@ -87,7 +88,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The disk of {{ $labels.instance }} is too full for appends.
-          runbook_url: docs/guides/troubleshooting.md#a-full-disk
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-full-disk
           console: /console/#/nodes
 
       - alert: QuorateDiskFillsUp
@@ -96,7 +97,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The disk of {{ $labels.instance }} will be full within four hours.
-          runbook_url: docs/guides/troubleshooting.md#a-full-disk
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-full-disk
           console: /console/#/topics
 
       - alert: QuorateDiskHangs
@@ -104,7 +105,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The disk of {{ $labels.instance }} does not answer.
-          runbook_url: docs/guides/troubleshooting.md#a-disk-that-hangs
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-disk-that-hangs
           console: /console/#/nodes
 
       - alert: QuorateReplicaFailed
@@ -112,7 +113,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $value }} replicas on {{ $labels.instance }} have failed.'
-          runbook_url: docs/guides/troubleshooting.md#a-damaged-replica
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-damaged-replica
           console: /console/#/nodes
 
       - alert: QuorateReplicaDamaged
@@ -121,7 +122,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} damaged replicas on {{ $labels.instance }} are still not repaired.'
-          runbook_url: docs/guides/troubleshooting.md#a-damaged-replica
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-damaged-replica
           console: /console/#/nodes
 
   - name: quorate-speed
@@ -132,7 +133,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: One flush in a hundred on {{ $labels.instance }} takes longer than half a second.
-          runbook_url: docs/guides/troubleshooting.md#appends-are-slow
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#appends-are-slow
           console: /console/#/nodes
 
       - alert: QuorateSlowAppends
@@ -141,7 +142,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: One append in a hundred at {{ $labels.instance }} takes longer than half a second.
-          runbook_url: docs/guides/troubleshooting.md#appends-are-slow
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#appends-are-slow
           console: /console/
 
       - alert: QuorateFollowerLags
@@ -150,7 +151,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Node {{ $labels.peer }} of {{ $labels.job }} stays behind its leaders.
-          runbook_url: docs/guides/troubleshooting.md#a-follower-lags
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-follower-lags
           console: /console/#/nodes/{{ $labels.peer }}
 
       # The maximum over instances lets the coordinator move.
@@ -160,7 +161,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The consumer group {{ $labels.group }} of {{ $labels.job }} falls further and further behind.
-          runbook_url: docs/guides/troubleshooting.md#a-consumer-group-falls-behind
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-consumer-group-falls-behind
           console: /console/#/groups
 
   - name: quorate-process
@@ -171,7 +172,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The event loop of {{ $labels.instance }} is late for more than a quarter of the time.
-          runbook_url: docs/guides/troubleshooting.md#a-node-is-overloaded
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-node-is-overloaded
           console: /console/#/nodes
 
       - alert: QuorateHeapNearlyFull
@@ -180,7 +181,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The heap of {{ $labels.instance }} stays nearly full after a collection.
-          runbook_url: docs/guides/troubleshooting.md#memory-or-files-run-out
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#memory-or-files-run-out
 
       - alert: QuorateFilesRunOut
         expr: process_open_fds{job=~"quorate.*"} / process_max_fds > 0.9
@@ -188,7 +189,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has nearly as many files open as it may.'
-          runbook_url: docs/guides/troubleshooting.md#memory-or-files-run-out
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#memory-or-files-run-out
 
       - alert: QuorateClockWrong
         expr: abs(quorate_clock_ahead_seconds) > 5
@@ -196,7 +197,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The clock of {{ $labels.instance }} differs from the time of the cluster by {{ $value | humanizeDuration }}.
-          runbook_url: docs/guides/troubleshooting.md#a-clock-is-wrong
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-clock-is-wrong
           console: /console/#/nodes
 
       - alert: QuorateUpgradeUnfinished
@@ -205,7 +206,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: An upgrade of {{ $labels.job }} has been waiting for a node for an hour.
-          runbook_url: docs/guides/troubleshooting.md#an-upgrade-is-unfinished
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#an-upgrade-is-unfinished
           console: /console/#/nodes
 
   - name: quorate-security
@@ -215,7 +216,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The certificate of {{ $labels.instance }}, or its authority, expires in {{ $value | humanizeDuration }}.
-          runbook_url: docs/guides/troubleshooting.md#a-certificate-expires
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-certificate-expires
           console: /console/#/nodes
 
       - alert: QuorateTlsReloadFails
@@ -224,7 +225,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} cannot use its changed TLS files.'
-          runbook_url: docs/guides/troubleshooting.md#a-node-cannot-use-its-tls-files
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-node-cannot-use-its-tls-files
           console: /console/#/nodes
 
       - alert: QuorateRightsStale
@@ -233,7 +234,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} refuses clients, because it cannot confirm its users and rights.'
-          runbook_url: docs/guides/troubleshooting.md#a-node-cannot-confirm-its-rights
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-node-cannot-confirm-its-rights
           console: /console/#/nodes
 
       - alert: QuorateAuditEventsDropped
@@ -241,4 +242,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has dropped events of the audit log.'
-          runbook_url: docs/guides/troubleshooting.md#audit-events-are-dropped
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#audit-events-are-dropped

@@ -112,6 +112,18 @@ describe('each screen passes axe in both themes and two widths', () => {
   });
 });
 
+describe('the manual', () => {
+  inBrowser('opens from the console of a node, leads to a remedy, and passes axe', async page => {
+    await page.goto(cluster.addressOfNode(1));
+
+    await follow(page, 'Manual');
+    await follow(page, 'Troubleshooting');
+
+    await heading(page, 'A lost disk').waitFor();
+    await assertAccessible(page);
+  });
+});
+
 describe('the size of the console', () => {
   inBrowser('a visit of all screens loads at most 200 KB of files from a node, with their headers', async page => {
     const address = cluster.addressOfNode(1);

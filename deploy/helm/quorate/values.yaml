@@ -70,6 +70,8 @@ monitoring:
   tokenSecret: ""
   # Makes a PrometheusRule. Its alerts cover all clusters that a Prometheus scrapes, so one release is enough.
   alerts: false
+  # The address at which your browser reaches the console. The alerts link to the manual there.
+  consoleUrl: http://localhost:7600/console/
   # The labels by which your Prometheus selects these two.
   labels: {}
 

@@ -1,6 +1,7 @@
 {{- $name := .Release.Name }}
 {{- $job := printf "quorate/%s/%s" .Release.Namespace $name }}
 {{- $labels := merge (include "quorate.labels" . | fromYaml) (.Values.monitoring.labels | default dict) }}
+{{- $console := .Values.monitoring.consoleUrl | default "http://localhost:7600/console/" | trimSuffix "/" }}
 {{- if .Values.monitoring.scrape }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
@@ -36,7 +37,7 @@ metadata:
   name: {{ quote $name }}
   labels: {{ toJson $labels }}
 spec:
-  {{- .Files.Get "alerts.yaml" | required "the chart lacks alerts.yaml; copy it from deploy/monitoring" | nindent 2 }}
+  {{- .Files.Get "alerts.yaml" | required "the chart lacks alerts.yaml; copy it from deploy/monitoring" | replace "http://localhost:7600/console" $console | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.scrape }}
 ---
@@ -57,5 +58,5 @@ spec:
           labels: {severity: critical, namespace: {{ quote .Release.Namespace }}}
           annotations:
             summary: Prometheus finds no pod of the cluster {{ $job }}.
-            runbook_url: docs/guides/troubleshooting.md#all-nodes-are-down
+            runbook_url: {{ $console }}/docs/guides/troubleshooting.md#all-nodes-are-down
 {{- end }}

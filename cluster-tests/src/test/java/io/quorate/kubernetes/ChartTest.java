@@ -150,6 +150,21 @@ class ChartTest {
     }
 
     @Test
+    @DisplayName("links each alert to the manual at the console's address")
+    void runbooks() {
+        String values = "monitoring.alerts=true,monitoring.scrape=true,tls.source=none,"
+                + "monitoring.consoleUrl=https://log.example/console/";
+
+        assertEquals(
+                List.of("https://log.example/console/docs/guides/troubleshooting.md"),
+                render(values, "PrometheusRule").stream()
+                        .flatMap(rules -> texts(rules, "runbook_url").stream())
+                        .map(url -> url.replaceFirst("#.*", ""))
+                        .distinct()
+                        .toList());
+    }
+
+    @Test
     @DisplayName("alerts for as long as a scraped release has no pods, although another cluster runs")
     void vanished(@TempDir Path directory) throws IOException {
         List<JsonObject> rules = render("monitoring.scrape=true,tls.source=none", "PrometheusRule");

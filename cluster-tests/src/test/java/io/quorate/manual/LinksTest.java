@@ -36,7 +36,7 @@ class LinksTest {
     private static final Pattern OF_HISTOGRAM = Pattern.compile("_(count|sum|bucket)$");
 
     private static final Set<String> SOURCES =
-            Set.of("java", "proto", "xml", "yml", "yaml", "sh", "service", "md", "txt", "html", "json");
+            Set.of("java", "proto", "xml", "yml", "yaml", "sh", "service", "md", "txt", "html", "json", "js");
 
     private static final int LEAST_PAGES = 10;
 

@@ -14,6 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.gson.JsonElement;
 import io.quorate.kafka.clients.Programs;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -46,8 +47,11 @@ class MonitoringFilesTest {
         return forEachAlert(alert -> {
             assertTrue(Set.of("critical", "warning").contains(text(alert, "severity")));
             assertTrue(text(alert, "summary").endsWith("."));
-            String[] remedy = text(alert, "runbook_url").split("#", -1);
-            assertTrue(Pages.anchors(Pages.ROOT.resolve(remedy[0])).contains(remedy[1]), "no such heading");
+            URI remedy =
+                    URI.create("http://localhost:7600/console/").relativize(URI.create(text(alert, "runbook_url")));
+            assertTrue(
+                    Pages.anchors(Pages.ROOT.resolve(remedy.getPath())).contains(remedy.getFragment()),
+                    "no such heading");
         });
     }
 

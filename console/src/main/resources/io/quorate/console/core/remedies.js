@@ -1,4 +1,4 @@
-// The commands of a remedy that get a button for copying.
+// The commands of a remedy that get a button for copying, and its place in the manual.
 
 /** Only verbs that destroy nothing are listed, so that a verb which this page does not know gets no button. */
 const HARMLESS = [
@@ -10,3 +10,24 @@ const HARMLESS = [
 /** The others stay in their sentence, which says what they cost. @param {string} remedy with its commands between backticks */
 export const commandsToCopy = remedy =>
   remedy.split('`').filter((part, at) => at % 2 === 1 && HARMLESS.some(verb => `${part} `.startsWith(`quorate ${verb} `)));
+
+/** The sections of the manual, each with the causes of findings that it treats. */
+const SECTIONS = {
+  'docs/guides/troubleshooting.md#a-node-is-down': ['node-down', 'node-cut-off', 'node-silent', 'under-replicated'],
+  'docs/guides/troubleshooting.md#a-node-is-not-admitted': ['node-not-joined', 'node-not-admitted'],
+  'docs/guides/troubleshooting.md#a-partition-has-no-leader': ['no-quorum', 'no-leader', 'leader-without-majority', 'registry-without-leader'],
+  'docs/guides/troubleshooting.md#a-lost-disk': ['node-lost-its-disk'],
+  'docs/guides/troubleshooting.md#a-full-disk': ['disk-full', 'disk-low'],
+  'docs/guides/troubleshooting.md#a-disk-that-hangs': ['disk-stalled'],
+  'docs/guides/troubleshooting.md#a-damaged-replica': ['replica-failed', 'replica-quarantined', 'replica-not-open'],
+  'docs/guides/troubleshooting.md#a-follower-lags': ['follower-lags'],
+  'docs/guides/troubleshooting.md#a-node-is-overloaded': ['requests-refused'],
+  'docs/guides/troubleshooting.md#a-clock-is-wrong': ['clock-differs', 'clocks-leapt'],
+  'docs/guides/troubleshooting.md#an-upgrade-is-unfinished': ['upgrade-waits', 'builds-differ', 'release-too-old'],
+  'docs/guides/troubleshooting.md#a-consumer-group-falls-behind': ['no-members', 'member-silent', 'member-idle', 'member-not-committing'],
+  'docs/guides/operations.md#change-the-number-of-replicas': ['single-copy'],
+  'docs/guides/zones.md#see-whether-a-zone-may-fail': ['zone-needed', 'node-without-zone'],
+};
+
+/** @param {string} cause of a finding @returns {string | undefined} the address of its remedy, relative to the console */
+export const sectionFor = cause => Object.entries(SECTIONS).find(([, causes]) => causes.includes(cause))?.[0];

@@ -1,7 +1,7 @@
 // The cluster's own diagnosis, as every screen shows it: health, findings and their remedies.
 import {capital, nodeList, plural, sentence, words} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
-import {commandsToCopy} from '../core/remedies.js';
+import {commandsToCopy, sectionFor} from '../core/remedies.js';
 import {link} from '../core/router.js';
 import {icon} from './icons.js';
 import {command, status} from './parts.js';
@@ -65,11 +65,16 @@ export function namedPartition(name) {
 }
 
 /** A text of a node, in which commands stand between backticks. @param {string} text */
-export const withCode = text => text.split('`').map((part, at) => (at % 2 === 1 ? html`<code>${part}</code>` : part));
+export const withCode = text => text.split('`').map((part, at) => (at % 2 === 1 ? html`<code>${part}</code>` : withPages(part)));
 
-/** @param {string} text */
-function remedy(text) {
-  return html`<div class="remedy">${icon('arrow')}<div><p>${withCode(sentence(text))}</p>${commandsToCopy(text).map(command)}</div></div>`;
+/** Links the pages of the manual that a text names. @param {string} text */
+const withPages = text => text.split(/\b(docs\/[a-z]+\/[a-z-]+\.md(?:#[a-z0-9-]+)?)/).map((part, at) => (at % 2 === 1 ? html`<a href=${part}>${part}</a>` : part));
+
+/** @param {Api['Finding']} finding */
+function remedy({cause, remedy: text}) {
+  const section = sectionFor(cause);
+  const more = section ? html` <a href=${section}>More in the manual</a>` : nothing;
+  return html`<div class="remedy">${icon('arrow')}<div><p>${withCode(sentence(text))}${more}</p>${commandsToCopy(text).map(command)}</div></div>`;
 }
 
 /** @param {Api['Finding'][]} all */
@@ -81,7 +86,7 @@ export const findings = all => html`
         <div>
           <p><span class="unseen">${words(finding.severity, 'SEVERITY')}: </span><strong>${withCode(sentence(finding.sentence))}</strong></p>
           ${finding.evidence.length > 0 ? html`<ul class="evidence">${finding.evidence.map(fact => html`<li>${fact}</li>`)}</ul>` : nothing}
-          ${finding.remedy ? remedy(finding.remedy) : nothing}
+          ${finding.remedy ? remedy(finding) : nothing}
           ${finding.nodeId || finding.partitions.length > 0 ? html`
             <div class="leads">
               ${finding.nodeId ? html`<a href=${link(['nodes', finding.nodeId])}>node ${finding.nodeId}</a>` : nothing}

@@ -73,6 +73,7 @@ const navigation = (screens, present) => html`
     <a class="brand" href="#/"><img src="icon.svg" alt="" width="22" height="22" />Quorate</a>
     <ul>
       ${screens.map(screen => html`<li><a href=${link([screen.path])} aria-current=${screen === present ? 'page' : nothing}>${icon(screen.icon)}${screen.title}</a></li>`)}
+      <li><a href="docs/README.md">${icon('manual')}Manual</a></li>
     </ul>
     <div class="account">
       <span class="muted">${session.me?.user?.name ?? (session.me ? 'No login needed' : '')}</span>

@@ -24,14 +24,15 @@ import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 
 /**
- * Serves the console's files from the class path. They hold no data, so they need no login. Redirects are relative, so a
- * proxy may add a prefix to the path. HTTP loop only.
+ * Serves the console's files and the manual from the class path. They hold no data, so they need no login. Redirects are
+ * relative, so a proxy may add a prefix to the path. HTTP loop only.
  */
 public final class ConsoleFiles implements Extension {
     public static final String FOLDER = "/console/";
 
     private static final String FOLDER_WITHOUT_SLASH = "/console";
     private static final String RESOURCES = "/io/quorate/console/";
+    private static final Map<String, String> FRONT_PAGES = Map.of("", "index.html", "docs/", "docs/README.md");
     private static final List<String> METHODS = List.of("GET", "HEAD");
 
     /** Runs only these files, sends requests only to this server, and lets only lit-html turn text into markup. */
@@ -44,6 +45,8 @@ public final class ConsoleFiles implements Extension {
 
     private static final Map<String, String> MEDIA_TYPES = Map.of(
             "html", "text/html; charset=utf-8",
+            // The build has rendered the manual, whose pages keep their names.
+            "md", "text/html; charset=utf-8",
             "js", "text/javascript; charset=utf-8",
             "css", "text/css; charset=utf-8",
             "json", "application/json",
@@ -77,7 +80,8 @@ public final class ConsoleFiles implements Extension {
         } else if (path.equals(FOLDER_WITHOUT_SLASH)) {
             redirect(exchange);
         } else {
-            show(exchange, path.equals(FOLDER) ? "index.html" : path.substring(FOLDER.length()));
+            String name = path.substring(FOLDER.length());
+            show(exchange, FRONT_PAGES.getOrDefault(name, name));
         }
         return true;
     }
