@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
+import io.quorate.node.replication.group.Contradiction;
 import io.quorate.node.replication.group.ReplicaObserver;
-import io.quorate.node.replication.replica.Contradiction;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.RaftEvent;
 import java.util.function.LongConsumer;

@@ -10,6 +10,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.replication.disk.GroupCommit;
 import io.quorate.node.replication.disk.UnflushedBudget;
 import io.quorate.node.replication.group.BreakCut;
+import io.quorate.node.replication.group.Contradiction;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;

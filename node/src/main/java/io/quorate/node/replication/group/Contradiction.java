@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.replication.replica;
+package io.quorate.node.replication.group;
 
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.DirectoryAdvice;
-import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.EntryId;
@@ -23,7 +22,7 @@ public record Contradiction(RaftEvent.HistoryContradicted event) {
     }
 
     /** Finds a committed entry from after a break in a peer's answer, at an index that is applied here. */
-    static Optional<RaftEvent> inRepair(NodeId from, PeerMessage.Repair message, EntryId applied) {
+    public static Optional<RaftEvent> inRepair(NodeId from, PeerMessage.Repair message, EntryId applied) {
         return committedIn(message)
                 .filter(id -> id.index() <= applied.index() && Breaks.lieBetween(applied.term(), id.term()))
                 .findFirst()
@@ -41,7 +40,7 @@ public record Contradiction(RaftEvent.HistoryContradicted event) {
         return message instanceof PeerMessage.RepairSnapshotPiece piece ? Stream.of(piece.snapshot()) : Stream.empty();
     }
 
-    String describe(NodeId self) {
+    public String describe(NodeId self) {
         String leader = "node " + MemberId.node(event.leader()).value() + " has another history in generation "
                 + event.term() + " than this replica has committed (" + event.reason() + ")";
         return isAcrossBreak()
