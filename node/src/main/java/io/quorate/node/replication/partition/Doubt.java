@@ -9,8 +9,13 @@ import io.quorate.raft.log.Payload;
  *
  * @param toOffset exclusive
  */
-public record Doubt(long fromOffset, long toOffset) {
+public record Doubt(long fromOffset, long toOffset) implements PartitionCommand {
     static final Doubt NONE = new Doubt(0, 0);
+
+    @Override
+    public Kind kind() {
+        return Kind.DOUBT;
+    }
 
     /** The payload of the command. */
     public Payload encode() {

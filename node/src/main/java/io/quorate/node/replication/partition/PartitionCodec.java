@@ -5,7 +5,6 @@ import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.raft.log.Payload;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 
 /**
  * Encodes and decodes a partition's commands and snapshots. Integers are big-endian; docs/internals/formats.md has the
@@ -28,7 +27,7 @@ final class PartitionCodec {
     private static final byte VERSION_WITH_DOUBT = 2;
     private static final byte VERSION_WITH_KEYS = 3;
     private static final int DOUBT_BYTES = 2 * Long.BYTES;
-    private static final int TRIM_BYTES = 2 + 2 * Long.BYTES;
+    private static final int COMMAND_BYTES = 2 + 2 * Long.BYTES;
     private static final int STATE_BYTES = 1 + 2 * Long.BYTES;
     private static final int PRODUCER_BYTES = Long.BYTES + 2 * Integer.BYTES;
     private static final int NUMBERS_PER_RANGE = 3;
@@ -36,40 +35,38 @@ final class PartitionCodec {
 
     private PartitionCodec() {}
 
-    static Payload encode(Trim trim) {
-        return Payload.wrap(ByteBuffer.allocate(TRIM_BYTES)
-                .put(VERSION)
-                .put(TRIM)
-                .putLong(trim.lowWatermark())
-                .putLong(trim.keepFromIndex())
-                .array());
+    static Payload encode(PartitionCommand command) {
+        return switch (command.kind()) {
+            case TRIM -> encode(TRIM, ((Trim) command).lowWatermark(), ((Trim) command).keepFromIndex());
+            case DOUBT -> encode(DOUBT, ((Doubt) command).fromOffset(), ((Doubt) command).toOffset());
+        };
     }
 
-    static Payload encode(Doubt doubt) {
-        return Payload.wrap(ByteBuffer.allocate(2 + DOUBT_BYTES)
+    private static Payload encode(byte code, long first, long second) {
+        return Payload.wrap(ByteBuffer.allocate(COMMAND_BYTES)
                 .put(VERSION)
-                .put(DOUBT)
-                .putLong(doubt.fromOffset())
-                .putLong(doubt.toOffset())
+                .put(code)
+                .putLong(first)
+                .putLong(second)
                 .array());
-    }
-
-    /** Empty for any other command. */
-    static Optional<Doubt> decodeDoubt(Payload payload) {
-        ByteBuffer bytes = bytesOf(payload);
-        return bytes.remaining() == 2 + DOUBT_BYTES && bytes.get() == VERSION && bytes.get() == DOUBT
-                ? Optional.of(new Doubt(bytes.getLong(), bytes.getLong()))
-                : Optional.empty();
     }
 
     /** @throws UnreadableLogException if this release does not know the command */
-    static Trim decodeTrim(Payload payload) {
+    static PartitionCommand decodeCommand(Payload payload) {
         ByteBuffer bytes = bytesOf(payload);
-        if (bytes.remaining() != TRIM_BYTES || bytes.get() != VERSION || bytes.get() != TRIM) {
-            throw new UnreadableLogException("partition command of " + payload.size()
-                    + " bytes that this release does not know; a newer one wrote it");
+        if (bytes.remaining() != COMMAND_BYTES || bytes.get() != VERSION) {
+            throw unknownCommand(payload);
         }
-        return new Trim(bytes.getLong(), bytes.getLong());
+        return switch (bytes.get()) {
+            case TRIM -> new Trim(bytes.getLong(), bytes.getLong());
+            case DOUBT -> new Doubt(bytes.getLong(), bytes.getLong());
+            default -> throw unknownCommand(payload);
+        };
+    }
+
+    private static UnreadableLogException unknownCommand(Payload payload) {
+        return new UnreadableLogException("partition command of " + payload.size()
+                + " bytes that this release does not know; a newer one wrote it");
     }
 
     static Payload encode(Trim begin, ProducerTable.View producers) {

@@ -217,7 +217,9 @@ public class PartitionLog {
                 .filter(index -> index <= applied)
                 .map(index -> entry(store, index))
                 .filter(entry -> entry.type() == EntryType.COMMAND)
-                .flatMap(entry -> PartitionCodec.decodeDoubt(entry.payload()));
+                .map(entry -> PartitionCodec.decodeCommand(entry.payload()))
+                .filter(Doubt.class::isInstance)
+                .map(Doubt.class::cast);
     }
 
     /** Empty if no record follows. Runs on the read thread. Only the entries of elections and trims come before one. */

@@ -4,6 +4,7 @@ package io.quorate.node.replication.partition;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.StateMachine;
 import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
@@ -82,10 +83,19 @@ public final class PartitionStateMachine implements StateMachine {
         return producers;
     }
 
-    private void trim(LogEntry command) {
-        Trim trim = PartitionCodec.decodeTrim(command.payload());
+    /** The switch is an expression, because only then the compiler demands every kind. */
+    private void carryOut(PartitionCommand command, EntryId entry) {
+        Runnable change =
+                switch (command.kind()) {
+                    case TRIM -> () -> trim((Trim) command, entry.index());
+                    case DOUBT -> () -> producers.doubt((Doubt) command);
+                };
+        change.run();
+    }
+
+    private void trim(Trim trim, long index) {
         lowWatermark = Math.max(lowWatermark, Math.min(trim.lowWatermark(), nextOffset));
-        keepFromIndex = Math.max(keepFromIndex, Math.min(trim.keepFromIndex(), command.index()));
+        keepFromIndex = Math.max(keepFromIndex, Math.min(trim.keepFromIndex(), index));
     }
 
     /**
@@ -108,7 +118,7 @@ public final class PartitionStateMachine implements StateMachine {
             producers.append(BatchHeader.read(batch.array(), batch.arrayOffset()), entry.baseOffset());
             nextOffset = entry.nextOffset();
         } else if (entry.type() == EntryType.COMMAND) {
-            PartitionCodec.decodeDoubt(entry.payload()).ifPresentOrElse(producers::doubt, () -> trim(entry));
+            carryOut(PartitionCodec.decodeCommand(entry.payload()), entry.id());
         } else if (entry.type() != EntryType.NO_OP && entry.type() != EntryType.MEMBERSHIP) {
             throw new UnreadableLogException(name + ": entry " + entry.id() + " is a " + entry.type()
                     + ", which this release does not know in a partition's log; a newer one wrote it");

@@ -35,7 +35,15 @@ class PartitionCodecTest {
     void trim() {
         Trim trim = new Trim(1L << 40, 77);
 
-        assertEquals(trim, PartitionCodec.decodeTrim(PartitionCodec.encode(trim)));
+        assertEquals(trim, PartitionCodec.decodeCommand(PartitionCodec.encode(trim)));
+    }
+
+    @Test
+    @DisplayName("a doubt is read back as it was written")
+    void doubt() {
+        Doubt doubt = new Doubt(77, 1L << 40);
+
+        assertEquals(doubt, PartitionCodec.decodeCommand(doubt.encode()));
     }
 
     @Test
@@ -91,15 +99,16 @@ class PartitionCodecTest {
     @DisplayName("a command of another version, kind or length stops the replica")
     void unknownCommands() {
         byte[] good = bytes(PartitionCodec.encode(new Trim(1, 1)));
+        byte[] firstUnknown = {2, 3};
         for (int at = 0; at < 2; at++) {
             byte[] other = good.clone();
-            other[at]++;
-            assertThrows(IllegalArgumentException.class, () -> PartitionCodec.decodeTrim(Payload.wrap(other)));
+            other[at] = firstUnknown[at];
+            assertThrows(IllegalArgumentException.class, () -> PartitionCodec.decodeCommand(Payload.wrap(other)));
         }
         assertThrows(
                 IllegalArgumentException.class,
-                () -> PartitionCodec.decodeTrim(Payload.wrap(Arrays.copyOf(good, good.length + 1))));
-        assertThrows(IllegalArgumentException.class, () -> PartitionCodec.decodeTrim(Payload.EMPTY));
+                () -> PartitionCodec.decodeCommand(Payload.wrap(Arrays.copyOf(good, good.length + 1))));
+        assertThrows(IllegalArgumentException.class, () -> PartitionCodec.decodeCommand(Payload.EMPTY));
     }
 
     @Test
