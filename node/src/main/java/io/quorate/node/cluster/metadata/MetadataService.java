@@ -14,6 +14,7 @@ import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.StateMachine;
 import io.quorate.node.replication.partition.PartitionRefusals;
+import io.quorate.node.replication.replica.Proposals;
 import io.quorate.node.replication.replica.ReadBarrier;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaListener;
@@ -21,17 +22,12 @@ import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.Prng;
-import io.quorate.raft.Proposal;
-import io.quorate.raft.ProposeResult;
 import io.quorate.raft.RaftCore;
-import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.NodeId;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -62,22 +58,17 @@ public final class MetadataService implements ReplicaListener {
         void onRegistryRestored();
     }
 
-    private final ClusterClock time;
     private final LeaderLocator locator;
     private final Prng prng;
     private final Listener listener;
     private final MetadataStateMachine machine = new MetadataStateMachine(new Outcomes());
     private final Replica replica;
+    private final Proposals<Outcome> proposals;
     private final ClusterReconciler reconciler;
     private final TopicChanges topics;
     private final OperatorChanges operators;
     private final CatchUp catchUp;
     private final AccessConditions accessConditions;
-
-    /** By request id: changes proposed by this leader that are not applied yet. */
-    private final Map<Long, Consumer<Outcome>> proposed = new LinkedHashMap<>();
-    /** Answers to applied changes. They are sent after the listener has seen the changes. */
-    private final List<Runnable> answers = new ArrayList<>();
 
     private LongSupplier lowestGroupId = () -> 0;
     private boolean stopped;
@@ -106,12 +97,12 @@ public final class MetadataService implements ReplicaListener {
             Optional<GroupSnapshot> snapshot,
             BiFunction<StateMachine, ReplicaListener, Replica> newReplica,
             Listener listener) {
-        this.time = time;
         this.locator = locator;
         this.prng = prng;
         this.listener = listener;
         snapshot.ifPresent(machine::restore);
         this.replica = newReplica.apply(machine, this);
+        this.proposals = new Proposals<>(replica, this::whyOutOfService);
         RegistryMembers members = new RegistryMembers(machine, replica, peers, loop.clock(), replaceVoterAfterMillis);
         this.reconciler =
                 new ClusterReconciler(machine, replica, peers, locator, members, asking, troubles, this::propose);
@@ -227,7 +218,7 @@ public final class MetadataService implements ReplicaListener {
 
     public void stop(Runnable onClosed) {
         stopped = true;
-        abandon();
+        proposals.abandon();
         replica.stop(onClosed);
     }
 
@@ -333,60 +324,32 @@ public final class MetadataService implements ReplicaListener {
     }
 
     private void append(Change change, Consumer<Outcome> answer) {
-        long requestId = prng.nextLong();
-        ProposeResult result = replica.propose(new Proposal(
-                EntryType.COMMAND,
-                0,
-                time.millis(),
-                MetadataCodec.encode(new MetadataCodec.Command(requestId, change))));
-        if (result instanceof ProposeResult.Admitted) {
-            proposed.put(requestId, answer);
-        } else if (result instanceof ProposeResult.Overloaded overloaded) {
-            answer.accept(new Outcome.Refused(Refusal.of(
-                            Reason.OVERLOADED,
-                            "the metadata group has " + overloaded.uncommittedBytes()
-                                    + " bytes that wait to be committed, which is its limit")
-                    .retryAfter(50)));
-        } else if (result instanceof ProposeResult.Transferring) {
-            answer.accept(new Outcome.Refused(PartitionRefusals.handingOver(GroupName.METADATA)));
-        } else {
-            answer.accept(new Outcome.Refused(elsewhere()));
-        }
+        proposals.propose(
+                MetadataCodec.encode(new MetadataCodec.Command(prng.nextLong(), change)),
+                result -> result.ifOkOrElse(answer, refusal -> answer.accept(new Outcome.Refused(refusal))));
     }
 
     // ---- checks
 
     private Optional<Refusal> whyNotLeading() {
+        return proposals.whyNotLeading().or(() -> locator.noQuorum(GroupName.METADATA, replica.core().membership()));
+    }
+
+    private Optional<Refusal> whyOutOfService() {
         if (stopped) {
             return Optional.of(PartitionRefusals.shuttingDown());
         }
-        if (replica.isReadyLeader()) {
-            return locator.noQuorum(GroupName.METADATA, replica.core().membership());
-        }
-        return Optional.of(elsewhere());
-    }
-
-    private Refusal elsewhere() {
-        if (replica.hasFailed() || replica.isQuarantined()) {
-            return PartitionRefusals.replicaFailed(GroupName.METADATA, replica.failure());
-        }
-        if (replica.core().role() == RaftCore.Role.LEADER) {
-            return Refusal.of(
-                            Reason.NO_LEADER, "the metadata leader is recovering: it is still applying earlier entries")
-                    .retryAfter(5);
-        }
-        return locator.elsewhere(GroupName.METADATA, replica.core().membership());
+        return replica.hasFailed() || replica.isQuarantined()
+                ? Optional.of(PartitionRefusals.replicaFailed(GroupName.METADATA, replica.failure()))
+                : Optional.empty();
     }
 
     // ---- events of the replica
 
     private final class Outcomes implements MetadataStateMachine.Listener {
         @Override
-        public void onOutcome(long requestId, Outcome outcome) {
-            Consumer<Outcome> answer = proposed.remove(requestId);
-            if (answer != null) {
-                answers.add(() -> answer.accept(outcome));
-            }
+        public void onOutcome(EntryId entry, Outcome outcome) {
+            proposals.onResult(entry, outcome);
             if (outcome instanceof Outcome.TopicDeleted deleted) {
                 listener.onTopicDeleted(deleted.topic());
             }
@@ -410,9 +373,7 @@ public final class MetadataService implements ReplicaListener {
         accessConditions.onApplied();
         noteRecovery();
         listener.onRegistryChanged();
-        List<Runnable> due = List.copyOf(answers);
-        answers.clear();
-        due.forEach(Runnable::run);
+        proposals.answer();
         keepUp();
     }
 
@@ -425,23 +386,11 @@ public final class MetadataService implements ReplicaListener {
     @Override
     public void onLeadershipLost(long term) {
         reconciler.forget();
-        abandon();
+        proposals.abandon();
     }
 
     @Override
     public void onFailed() {
-        abandon();
-    }
-
-    private void abandon() {
-        List<Consumer<Outcome>> open = List.copyOf(proposed.values());
-        proposed.clear();
-        for (Consumer<Outcome> answer : open) {
-            answer.accept(new Outcome.Refused(Refusal.of(
-                            Reason.LEADERSHIP_LOST,
-                            "leadership of the metadata group ended before the outcome was known: the change may or may"
-                                    + " not have been made; check before you repeat it")
-                    .retryAfter(50)));
-        }
+        proposals.abandon();
     }
 }

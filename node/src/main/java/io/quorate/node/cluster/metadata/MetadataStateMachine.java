@@ -16,6 +16,7 @@ import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.StateMachine;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.replication.partition.PartitionRefusals;
+import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
@@ -39,7 +40,7 @@ import java.util.TreeMap;
 public final class MetadataStateMachine implements StateMachine {
     /** Receives the outcome of each applied change. */
     public interface Listener {
-        void onOutcome(long requestId, Outcome outcome);
+        void onOutcome(EntryId entry, Outcome outcome);
 
         /** A restored snapshot shows that the topic was deleted. A new topic may have the same name. */
         default void onGone(TopicState topic) {}
@@ -221,8 +222,8 @@ public final class MetadataStateMachine implements StateMachine {
     @Override
     public void apply(LogEntry entry) {
         if (entry.type() == EntryType.COMMAND) {
-            MetadataCodec.Command command = MetadataCodec.decode(entry.payload());
-            listener.onOutcome(command.requestId(), apply(command.change()));
+            listener.onOutcome(
+                    entry.id(), apply(MetadataCodec.decode(entry.payload()).change()));
         } else if (entry.type() != EntryType.NO_OP && entry.type() != EntryType.MEMBERSHIP) {
             throw new UnreadableLogException(GroupName.METADATA + ": entry " + entry.id() + " is a " + entry.type()
                     + ", which does not belong in this log or was written by a newer release");

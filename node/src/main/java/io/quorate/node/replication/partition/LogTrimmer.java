@@ -3,19 +3,14 @@ package io.quorate.node.replication.partition;
 
 import io.quorate.logstore.SegmentInfo;
 import io.quorate.node.api.Marks;
-import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.FollowerStatus;
-import io.quorate.raft.Proposal;
-import io.quorate.raft.ProposeResult;
 import io.quorate.raft.RaftCore;
-import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.NodeId;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -39,18 +34,15 @@ final class LogTrimmer {
     /** How long segments are kept for a silent follower, in election timeouts. */
     private static final int SILENT_ELECTION_TIMEOUTS = 10;
 
-    private record Waiting(long index, Consumer<Result<Marks>> answer) {}
-
     private final NodeId self;
     private final GuardedLoop loop;
     private final ClusterClock time;
     private final DiskSpace space;
     private final int electionTimeoutTicks;
     private final PartitionReplica partition;
-    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
     private Retention retention;
-    /** Index of the last trim that this leader proposed; 0 if there is none. */
-    private long proposedUpTo;
+    /** How many trims this leader has proposed and not answered yet. */
+    private int underWay;
 
     private boolean busy;
 
@@ -118,7 +110,7 @@ final class LogTrimmer {
     private void applyRetention() {
         PartitionStateMachine machine = partition.machine();
         long applied = partition.replica().appliedIndex();
-        if (proposedUpTo > applied) {
+        if (underWay > 0) {
             return;
         }
         List<SegmentInfo> segments = partition.replica().store().segments();
@@ -140,17 +132,14 @@ final class LogTrimmer {
         Replica replica = partition.replica();
         long keepFromIndex = Retention.keepFromIndex(
                 replica.store().segments(), replica.appliedIndex(), replicatedIndex(), lowWatermark);
-        ProposeResult result = replica.propose(new Proposal(
-                EntryType.COMMAND, 0, time.millis(), PartitionCodec.encode(new Trim(lowWatermark, keepFromIndex))));
-        if (result instanceof ProposeResult.Admitted admitted) {
-            proposedUpTo = admitted.id().index();
-            waiting.add(new Waiting(admitted.id().index(), answer));
-        } else if (result instanceof ProposeResult.Overloaded overloaded) {
-            answer.accept(new Result.Refused<>(
-                    PartitionRefusals.partitionOverloaded(partition.name(), overloaded.uncommittedBytes())));
-        } else {
-            answer.accept(new Result.Refused<>(partition.notLeading()));
-        }
+        underWay++;
+        partition.proposals().propose(PartitionCodec.encode(new Trim(lowWatermark, keepFromIndex)), result -> {
+            underWay--;
+            answer.accept(result.map(applied -> partition.marks()));
+            if (result instanceof Result.Ok) {
+                step();
+            }
+        });
     }
 
     /**
@@ -173,25 +162,6 @@ final class LogTrimmer {
     }
 
     // ---- every replica follows
-
-    void onApplied(long appliedIndex) {
-        boolean trimmed = false;
-        while (!waiting.isEmpty() && waiting.peek().index() <= appliedIndex) {
-            waiting.poll().answer().accept(new Result.Ok<>(partition.marks()));
-            trimmed = true;
-        }
-        if (trimmed) {
-            step();
-        }
-    }
-
-    /** Refuses the waiting trims. They may or may not be in the log. */
-    void abandon(Refusal leadershipLost) {
-        proposedUpTo = 0;
-        while (!waiting.isEmpty()) {
-            waiting.poll().answer().accept(new Result.Refused<>(leadershipLost));
-        }
-    }
 
     /** Deletes the next trimmed segment, if there is one. */
     private void step() {

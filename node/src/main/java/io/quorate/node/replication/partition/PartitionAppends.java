@@ -270,7 +270,7 @@ final class PartitionAppends {
             return Optional.of(partition.notLeading());
         }
         if (isRecovering(generation)) {
-            return Optional.of(PartitionRefusals.recovering(name));
+            return Optional.of(partition.proposals().recovering());
         }
         if (time.isBeingChecked()) {
             return Optional.of(PartitionRefusals.checkingClock(name));
@@ -344,13 +344,8 @@ final class PartitionAppends {
                 partition.trace(admitted.id().index(), trace);
             }
             listener.onProposed(nowMillis);
-        } else if (result instanceof ProposeResult.Overloaded overloaded) {
-            queue.addRefusal(
-                    sender, listener, PartitionRefusals.partitionOverloaded(name, overloaded.uncommittedBytes()));
-        } else if (result instanceof ProposeResult.Transferring) {
-            queue.addRefusal(sender, listener, PartitionRefusals.handingOver(name));
         } else {
-            queue.addRefusal(sender, listener, partition.notLeading());
+            queue.addRefusal(sender, listener, partition.proposals().notAdmitted(result));
         }
     }
 

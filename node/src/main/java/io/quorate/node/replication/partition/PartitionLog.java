@@ -69,7 +69,7 @@ public class PartitionLog {
 
     /** The log of a replica that has only commands. It has generations too. */
     public static PartitionLog withoutRecords(Replica replica) {
-        return new PartitionLog(replica, new PartitionStateMachine(replica.name()));
+        return new PartitionLog(replica, new PartitionStateMachine(replica.name(), (entry, command) -> {}));
     }
 
     // ---- marks

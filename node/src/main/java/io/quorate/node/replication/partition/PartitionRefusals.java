@@ -131,14 +131,6 @@ public final class PartitionRefusals {
                 .retryAfter(RECOVERING_RETRY_MILLIS);
     }
 
-    static Refusal recovering(GroupName group) {
-        return Refusal.of(
-                        Reason.NO_LEADER,
-                        "the leader of " + group.label()
-                                + " is recovering: it is still applying the entries of earlier leaders")
-                .retryAfter(RECOVERING_RETRY_MILLIS);
-    }
-
     static Refusal checkingClock(GroupName group) {
         return Refusal.of(
                         Reason.NO_LEADER,
@@ -167,11 +159,6 @@ public final class PartitionRefusals {
                         "leadership of " + group.label() + " in generation " + generation
                                 + " ended before the outcome was known: the batch may or may not have been appended; an idempotent"
                                 + " producer sends it again")
-                .retryAfter(RECOVERING_RETRY_MILLIS);
-    }
-
-    public static Refusal handingOver(GroupName group) {
-        return Refusal.of(Reason.NO_LEADER, "the leadership of " + group.label() + " is being handed to another node")
                 .retryAfter(RECOVERING_RETRY_MILLIS);
     }
 
@@ -259,14 +246,6 @@ public final class PartitionRefusals {
                 .with("free_bytes", own.freeBytes())
                 .with("required_bytes", own.requiredBytes())
                 .retryAfter(own.checkIntervalMillis());
-    }
-
-    static Refusal partitionOverloaded(GroupName group, long uncommittedBytes) {
-        return Refusal.of(
-                        Reason.OVERLOADED,
-                        group.label() + " has " + uncommittedBytes
-                                + " bytes that wait to be committed, which is its limit")
-                .retryAfter(OVERLOADED_RETRY_MILLIS);
     }
 
     static Refusal version2NotEnabled() {

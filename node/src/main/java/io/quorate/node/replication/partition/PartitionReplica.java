@@ -21,8 +21,8 @@ import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
-import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.replica.Proposals;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.replication.replica.ReplicaListener;
@@ -51,11 +51,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PartitionReplica implements ReplicaListener {
     private final DiskSpace space;
-    private final LeaderLocator leaders;
     private final GroupName name;
     private final PartitionStateMachine machine;
     private final Replica replica;
     private final PartitionLog records;
+    private final Proposals<PartitionCommand> proposals;
     private final PartitionAppends appends;
     private final PartitionReads reads;
     private final LogTrimmer trimmer;
@@ -78,17 +78,17 @@ public final class PartitionReplica implements ReplicaListener {
             Function<GroupLog, RaftCore> cores,
             TopicSettings settings) {
         this.name = name;
-        this.machine = new PartitionStateMachine(name);
+        this.machine = new PartitionStateMachine(name, (entry, command) -> proposals().onResult(entry, command));
         log.state().ifPresent(machine::restore);
         this.replica = new Replica(sharedContext, name, log, cores, machine, this);
         this.records = new PartitionLog(replica, machine);
+        this.proposals = new Proposals<>(replica, this::whyOutOfService);
         ReplicaContext context = replica.context();
         this.space = context.disk().space();
-        this.leaders = context.locator();
         this.appends = new PartitionAppends(
                 context.loop(), context.time(), space, context.budget(), context.features(), this, settings);
         this.reads = new PartitionReads(
-                context.loop(), context.readExecutor(), context.readTurns(), context.disk(), leaders, this);
+                context.loop(), context.readExecutor(), context.readTurns(), context.disk(), context.locator(), this);
         this.trimmer = new LogTrimmer(
                 context.self(),
                 context.loop(),
@@ -118,6 +118,10 @@ public final class PartitionReplica implements ReplicaListener {
 
     PartitionStateMachine machine() {
         return machine;
+    }
+
+    Proposals<PartitionCommand> proposals() {
+        return proposals;
     }
 
     public ClusterView.GroupView view() {
@@ -211,7 +215,7 @@ public final class PartitionReplica implements ReplicaListener {
         abandonTraced();
         appends.abandon(PartitionRefusals.leadershipLost(name, ledTerm));
         appends.releaseHeld();
-        trimmer.abandon(PartitionRefusals.leadershipLost(name, ledTerm));
+        proposals.abandon();
         reads.refuseAll(toReaders);
         replica.stop(onClosed);
     }
@@ -230,22 +234,18 @@ public final class PartitionReplica implements ReplicaListener {
 
     /** Empty if this node leads the partition and may serve it. */
     Optional<Refusal> whyNotLeading() {
-        if (replica.isReadyLeader()) {
-            return Optional.empty();
-        }
-        if (replica.isRunning() && replica.core().role() == RaftCore.Role.LEADER) {
-            return Optional.of(PartitionRefusals.recovering(name));
-        }
-        return Optional.of(notLeading());
+        return proposals.whyNotLeading();
     }
 
     Refusal notLeading() {
+        return proposals.notLeading();
+    }
+
+    private Optional<Refusal> whyOutOfService() {
         if (replica.hasFailed()) {
-            return PartitionRefusals.replicaFailed(name, replica.failure());
+            return Optional.of(PartitionRefusals.replicaFailed(name, replica.failure()));
         }
-        return stopped
-                ? PartitionRefusals.shuttingDown()
-                : leaders.elsewhere(name, replica.core().membership());
+        return stopped ? Optional.of(PartitionRefusals.shuttingDown()) : Optional.empty();
     }
 
     // ---- traces
@@ -324,7 +324,7 @@ public final class PartitionReplica implements ReplicaListener {
     public void onApplied(long appliedIndex) {
         reportTraced();
         appends.onApplied(appliedIndex, ledTerm);
-        trimmer.onApplied(appliedIndex);
+        proposals.answer();
         reads.onApplied();
     }
 
@@ -349,7 +349,7 @@ public final class PartitionReplica implements ReplicaListener {
     public void onLeadershipLost(long term) {
         abandonTraced();
         appends.abandon(PartitionRefusals.leadershipLost(name, term));
-        trimmer.abandon(PartitionRefusals.leadershipLost(name, term));
+        proposals.abandon();
         appends.redirectHeld();
         reads.refuseLeaderReads(notLeading());
     }

@@ -10,6 +10,7 @@ import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
+import java.util.function.BiConsumer;
 
 /**
  * The state of a partition apart from its records: the next offset, the start of the log, and the producers' sequences.
@@ -20,6 +21,7 @@ import io.quorate.wire.BatchHeader;
  */
 public final class PartitionStateMachine implements StateMachine {
     private final GroupName name;
+    private final BiConsumer<EntryId, PartitionCommand> onCommand;
     private final ProducerTable producers = new ProducerTable();
     private long nextOffset;
     private long lowWatermark;
@@ -27,8 +29,10 @@ public final class PartitionStateMachine implements StateMachine {
     private long appliedTerm;
     private long lastGeneration;
 
-    public PartitionStateMachine(GroupName name) {
+    /** @param onCommand called for each command, after it is applied */
+    PartitionStateMachine(GroupName name, BiConsumer<EntryId, PartitionCommand> onCommand) {
         this.name = name;
+        this.onCommand = onCommand;
     }
 
     @Override
@@ -91,6 +95,7 @@ public final class PartitionStateMachine implements StateMachine {
                     case DOUBT -> () -> producers.doubt((Doubt) command);
                 };
         change.run();
+        onCommand.accept(entry, command);
     }
 
     private void trim(Trim trim, long index) {

@@ -234,7 +234,7 @@ class MetadataStateMachineTest {
     private MetadataStateMachine restored(Payload state) {
         MetadataStateMachine other = new MetadataStateMachine(new MetadataStateMachine.Listener() {
             @Override
-            public void onOutcome(long requestId, Outcome outcome) {
+            public void onOutcome(EntryId entry, Outcome outcome) {
                 outcomes.add(outcome);
             }
         });
@@ -334,7 +334,7 @@ class MetadataStateMachineTest {
         List<Long> gone = new ArrayList<>();
         MetadataStateMachine behind = new MetadataStateMachine(new MetadataStateMachine.Listener() {
             @Override
-            public void onOutcome(long requestId, Outcome outcome) {
+            public void onOutcome(EntryId entry, Outcome outcome) {
                 outcomes.add(outcome);
             }
 
