@@ -14,8 +14,6 @@ import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.OwnStamps;
 import io.quorate.node.cluster.admission.PeerGuard;
 import io.quorate.node.cluster.ask.Questions;
-import io.quorate.node.cluster.coordinator.CoordinatorReplica;
-import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.coordinator.routing.ConsumerGroups;
 import io.quorate.node.cluster.coordinator.routing.KnownBreaks;
 import io.quorate.node.cluster.events.BothObservers;
@@ -258,13 +256,7 @@ final class AdmittedNode {
                 observer,
                 feature -> registry().features().isOn(feature),
                 new ReadTurns(settings.maxTopicBatchBytes()));
-        TopicCatalog catalog = new TopicCatalog(this::registry);
-        replicas = new LocalReplicas(
-                context,
-                directories,
-                seams.filesExecutor(),
-                seams.prng().split(),
-                (name, log, cores) -> new CoordinatorReplica(context, name, log, cores, settings.groups(), catalog));
+        replicas = new LocalReplicas(context, directories, seams.filesExecutor(), seams.prng().split());
         follower = new RegistryFollower(
                 settings,
                 this::metadata,
@@ -294,7 +286,6 @@ final class AdmittedNode {
                 settings.groups(),
                 metadata,
                 replicas,
-                catalog,
                 questions,
                 new KnownBreaks(loop, time, questions, leaders, peers, life));
         missingLogs = new MissingLogs(life, replicas, warnings);

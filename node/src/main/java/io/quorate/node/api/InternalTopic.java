@@ -10,25 +10,41 @@ import java.util.OptionalInt;
  * describe them but not change them, and their number of replicas follows the size of the cluster.
  *
  * <p>Earlier releases take an unknown row for an ordinary topic, so create a new topic only once its feature is on.
+ *
+ * @param label follows the name of a partition, to tell an operator what it stores
+ * @param purpose follows the topic's name in a refusal
+ * @param maxBatchBytes empty if the node's limit applies
+ * @param maxSegmentBytes empty if the segments are as large as those of a user's topic
  */
-public enum InternalTopic {
+public record InternalTopic(
+        String topic,
+        String label,
+        String purpose,
+        Readers readers,
+        ReplicaKind replica,
+        OptionalInt maxBatchBytes,
+        OptionalInt maxSegmentBytes) {
     /** A coordinator takes a snapshot for each segment, and a start applies the entries after the last one. */
-    GROUPS(
+    public static final InternalTopic GROUPS = new InternalTopic(
             "@groups",
+            "offsets of consumer groups",
             "is internal: it stores the consumer groups; use 'quorate group'",
             Readers.NOBODY,
             ReplicaKind.COORDINATOR,
             OptionalInt.empty(),
-            OptionalInt.of(4 << 20)),
+            OptionalInt.of(4 << 20));
 
     /** It has its own batch limit, because a low limit for clients must not silence the audit log. */
-    AUDIT(
+    public static final InternalTopic AUDIT = new InternalTopic(
             "@audit",
+            "audit log",
             "is the audit log: it can be read, but not changed",
             Readers.NAMED_BY_RULE,
             ReplicaKind.PARTITION,
             OptionalInt.of(64 << 10),
             OptionalInt.empty());
+
+    public static final List<InternalTopic> ALL = List.of(GROUPS, AUDIT);
 
     /** The clients that may read the topic. */
     public enum Readers {
@@ -44,31 +60,6 @@ public enum InternalTopic {
         COORDINATOR
     }
 
-    public static final List<InternalTopic> ALL = List.of(values());
-
-    private final String topic;
-    private final String purpose;
-    private final Readers readers;
-    private final ReplicaKind replica;
-    private final OptionalInt maxBatchBytes;
-    private final OptionalInt maxSegmentBytes;
-
-    /** @param purpose follows the topic's name in a refusal */
-    InternalTopic(
-            String topic,
-            String purpose,
-            Readers readers,
-            ReplicaKind replica,
-            OptionalInt maxBatchBytes,
-            OptionalInt maxSegmentBytes) {
-        this.topic = topic;
-        this.purpose = purpose;
-        this.readers = readers;
-        this.replica = replica;
-        this.maxBatchBytes = maxBatchBytes;
-        this.maxSegmentBytes = maxSegmentBytes;
-    }
-
     /** Empty for a user's topic. Appends and reads call this, so that case is quick. */
     public static Optional<InternalTopic> named(String topic) {
         return topic.startsWith("@")
@@ -77,27 +68,8 @@ public enum InternalTopic {
     }
 
     /** Takes the name of any topic. */
-    public static ReplicaKind replicaOf(String topic) {
-        return named(topic).map(row -> row.replica).orElse(ReplicaKind.PARTITION);
-    }
-
-    /** Takes the name of any topic. */
     public static boolean holdsRecords(String topic) {
-        return replicaOf(topic) == ReplicaKind.PARTITION;
-    }
-
-    public String topic() {
-        return topic;
-    }
-
-    /** Empty if the node's limit applies. */
-    public OptionalInt maxBatchBytes() {
-        return maxBatchBytes;
-    }
-
-    /** Empty if the segments are as large as those of a user's topic. */
-    public OptionalInt maxSegmentBytes() {
-        return maxSegmentBytes;
+        return named(topic).map(row -> row.replica == ReplicaKind.PARTITION).orElse(true);
     }
 
     public Refusal whyNotChangeable() {

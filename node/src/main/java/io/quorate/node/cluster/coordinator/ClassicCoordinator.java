@@ -8,6 +8,7 @@ import io.quorate.node.api.ClassicGroupApi.Synced;
 import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.coordinator.runtime.CommandLog;
 import io.quorate.node.cluster.coordinator.state.Command;
 import io.quorate.node.cluster.coordinator.state.Effect;
 import io.quorate.node.cluster.coordinator.state.Group;
@@ -35,7 +36,7 @@ public final class ClassicCoordinator {
     private final Replica replica;
     private final Clock clock;
     private final GroupStateMachine machine;
-    private final CommandLog log;
+    private final CommandLog<Command, Effect> log;
     private final int patienceMillis;
 
     /** The classic groups that have members, by name. */
@@ -44,7 +45,8 @@ public final class ClassicCoordinator {
     /** The ids that may join as new members, oldest first. A removed member must not return as if nothing happened. */
     private final Set<String> reserved = new LinkedHashSet<>();
 
-    ClassicCoordinator(Replica replica, GroupStateMachine machine, CommandLog log, int patienceMillis) {
+    ClassicCoordinator(
+            Replica replica, GroupStateMachine machine, CommandLog<Command, Effect> log, int patienceMillis) {
         this.replica = replica;
         this.clock = replica.context().loop().clock();
         this.machine = machine;

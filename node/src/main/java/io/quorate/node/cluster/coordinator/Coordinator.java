@@ -6,6 +6,8 @@ import io.quorate.node.api.GroupMembers.Hello;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.coordinator.runtime.CommandLog;
+import io.quorate.node.cluster.coordinator.runtime.CoordinatorType;
 import io.quorate.node.cluster.coordinator.state.Command;
 import io.quorate.node.cluster.coordinator.state.Effect;
 import io.quorate.node.cluster.coordinator.state.EpochRules;
@@ -15,7 +17,6 @@ import io.quorate.node.cluster.coordinator.state.GroupStateMachine;
 import io.quorate.node.cluster.coordinator.state.Member;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.EventLoop;
-import io.quorate.raft.log.EntryId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -34,7 +35,7 @@ import java.util.function.Predicate;
  * state and proposes the result as a command. Sessions and plans are not replicated: the next coordinator gives every
  * member a full session, and plans anew. Event loop only.
  */
-public final class Coordinator {
+public final class Coordinator implements CoordinatorType.Service<Command, Effect> {
     /** The longest time between two checks of the sessions. Heartbeats are confirmed together at each check. */
     private static final long SWEEP_MILLIS = 250;
 
@@ -46,7 +47,7 @@ public final class Coordinator {
     private final GroupStateMachine machine;
     private final TopicCatalog catalog;
     private final GroupSettings settings;
-    private final CommandLog log;
+    private final CommandLog<Command, Effect> log;
     private final Expiry expiry;
     private final GroupJournal journal;
     private final ClassicCoordinator classic;
@@ -62,13 +63,18 @@ public final class Coordinator {
     private boolean sweeping;
     private boolean stopped;
 
-    Coordinator(Replica replica, GroupStateMachine machine, TopicCatalog catalog, GroupSettings settings) {
+    Coordinator(
+            Replica replica,
+            GroupStateMachine machine,
+            CommandLog<Command, Effect> log,
+            TopicCatalog catalog,
+            GroupSettings settings) {
         this.replica = replica;
         this.loop = replica.context().loop();
         this.machine = machine;
         this.catalog = catalog;
         this.settings = settings;
-        this.log = new CommandLog(replica, machine);
+        this.log = log;
         this.expiry = new Expiry(replica.context().time(), settings, log);
         this.journal =
                 new GroupJournal(replica.name().groupId(), replica.context().observer());
@@ -172,13 +178,10 @@ public final class Coordinator {
 
     // ---- changes of the state
 
-    void onResults(EntryId entry, List<Result<Effect>> results) {
-        log.onResults(entry, results);
-    }
-
-    void onApplied() {
+    @Override
+    public void onApplied(Collection<CommandLog.Applied<Command, Effect>> commands) {
         SortedSet<String> changed = new TreeSet<>();
-        for (CommandLog.Applied applied : log.unanswered()) {
+        for (CommandLog.Applied<Command, Effect> applied : commands) {
             if (applied.result() instanceof Result.Ok<Effect> effect) {
                 journal.record(applied.command(), effect.value());
                 classic.onApplied(applied.command());
@@ -189,7 +192,6 @@ public final class Coordinator {
         }
         // Sessions come first, because the answer to a join needs the session of the new member.
         changed.forEach(this::refresh);
-        log.answer();
     }
 
     private void refresh(String name) {
@@ -210,8 +212,9 @@ public final class Coordinator {
                 group, log, loop.clock(), catalog, new AssignmentPlan(catalog, room), settings.patienceMillis());
     }
 
-    /** Assigns new partitions and forgets deleted ones. Call it at the start, and when the registry has changed. */
-    void followTopics() {
+    /** Assigns new partitions and forgets deleted ones. */
+    @Override
+    public void onRegistryChanged() {
         if (followedVersion == catalog.version()) {
             return;
         }
@@ -247,18 +250,19 @@ public final class Coordinator {
         });
     }
 
-    void housekeep() {
+    @Override
+    public void housekeep() {
         journal.renewAllowance();
-        followTopics();
+        onRegistryChanged();
         expiry.check(machine.groups());
     }
 
     /** Ends all streams and requests, because this node does not lead any more. The members keep their leases. */
-    void stop() {
+    @Override
+    public void stop() {
         stopped = true;
         live.values().forEach(group -> group.end(member -> log.moved()));
         live.clear();
         classic.stop();
-        log.abandon();
     }
 }

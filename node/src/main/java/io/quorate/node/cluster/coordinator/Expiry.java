@@ -2,7 +2,9 @@
 package io.quorate.node.cluster.coordinator;
 
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.cluster.coordinator.runtime.CommandLog;
 import io.quorate.node.cluster.coordinator.state.Command;
+import io.quorate.node.cluster.coordinator.state.Effect;
 import io.quorate.node.cluster.coordinator.state.Group;
 import io.quorate.node.time.ClusterClock;
 import java.util.Collection;
@@ -18,9 +20,9 @@ final class Expiry {
 
     private final ClusterClock time;
     private final GroupSettings settings;
-    private final CommandLog log;
+    private final CommandLog<Command, Effect> log;
 
-    Expiry(ClusterClock time, GroupSettings settings, CommandLog log) {
+    Expiry(ClusterClock time, GroupSettings settings, CommandLog<Command, Effect> log) {
         this.time = time;
         this.settings = settings;
         this.log = log;

@@ -15,7 +15,9 @@ import io.quorate.node.api.OffsetApi.Sender;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.coordinator.runtime.CommandLog;
 import io.quorate.node.cluster.coordinator.state.Command;
+import io.quorate.node.cluster.coordinator.state.Effect;
 import io.quorate.node.cluster.coordinator.state.EpochRules;
 import io.quorate.node.cluster.coordinator.state.Group;
 import io.quorate.node.cluster.coordinator.state.GroupRefusals;
@@ -52,7 +54,7 @@ public final class HeartbeatCoordinator {
             .retryAfter(WAITING_PAUSE_MILLIS);
 
     private final GroupStateMachine machine;
-    private final CommandLog log;
+    private final CommandLog<Command, Effect> log;
     private final TopicCatalog catalog;
     private final TopicPatterns patterns;
     private final AssignmentPlan.Room room;
@@ -60,7 +62,7 @@ public final class HeartbeatCoordinator {
 
     HeartbeatCoordinator(
             GroupStateMachine machine,
-            CommandLog log,
+            CommandLog<Command, Effect> log,
             TopicCatalog catalog,
             AssignmentPlan.Room room,
             Map<String, LiveGroup> live) {

@@ -11,7 +11,9 @@ import io.quorate.node.api.ClassicGroupApi.Synced;
 import io.quorate.node.api.GroupDescription.MemberView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.coordinator.runtime.CommandLog;
 import io.quorate.node.cluster.coordinator.state.Command;
+import io.quorate.node.cluster.coordinator.state.Effect;
 import io.quorate.node.cluster.coordinator.state.Group;
 import io.quorate.node.cluster.coordinator.state.GroupRefusals;
 import io.quorate.node.cluster.coordinator.state.Member;
@@ -33,7 +35,7 @@ import java.util.function.Function;
  * else. Event loop only.
  */
 final class LiveClassicGroup {
-    private final CommandLog log;
+    private final CommandLog<Command, Effect> log;
     private final Clock clock;
     private final long patienceNanos;
     private final SortedMap<String, ClassicSession> sessions = new TreeMap<>();
@@ -50,7 +52,7 @@ final class LiveClassicGroup {
 
     private boolean beginning;
 
-    LiveClassicGroup(Group group, CommandLog log, Clock clock, int patienceMillis) {
+    LiveClassicGroup(Group group, CommandLog<Command, Effect> log, Clock clock, int patienceMillis) {
         this.group = group;
         this.log = log;
         this.clock = clock;

@@ -7,6 +7,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.coordinator.runtime.CommandLog;
 import io.quorate.node.cluster.coordinator.state.Command;
 import io.quorate.node.cluster.coordinator.state.Effect;
 import io.quorate.node.cluster.coordinator.state.Group;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * and tells the members about their partitions. Event loop only.
  */
 final class LiveGroup {
-    private final CommandLog log;
+    private final CommandLog<Command, Effect> log;
     private final Clock clock;
     private final TopicCatalog catalog;
     private final AssignmentPlan plan;
@@ -46,7 +47,13 @@ final class LiveGroup {
     private boolean assigning;
     private boolean ended;
 
-    LiveGroup(Group group, CommandLog log, Clock clock, TopicCatalog catalog, AssignmentPlan plan, int patienceMillis) {
+    LiveGroup(
+            Group group,
+            CommandLog<Command, Effect> log,
+            Clock clock,
+            TopicCatalog catalog,
+            AssignmentPlan plan,
+            int patienceMillis) {
         this.group = group;
         this.log = log;
         this.clock = clock;

@@ -7,6 +7,7 @@ import io.quorate.node.api.GroupMembers.Heartbeat;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.coordinator.runtime.CommandLog;
 import io.quorate.node.cluster.coordinator.state.Command;
 import io.quorate.node.cluster.coordinator.state.Effect;
 import io.quorate.node.cluster.coordinator.state.Group.Ownership;
@@ -45,7 +46,7 @@ final class MemberSession {
     private record Revocation(long generation, long sinceNanos, boolean givenUp) {}
 
     private final String group;
-    private final CommandLog log;
+    private final CommandLog<Command, Effect> log;
     private final Clock clock;
 
     /** Only for Kafka's members, which have no stream. */
@@ -67,7 +68,7 @@ final class MemberSession {
     /** Whether a command about this member is on its way. */
     private boolean busy;
 
-    MemberSession(String group, Member member, CommandLog log, Clock clock) {
+    MemberSession(String group, Member member, CommandLog<Command, Effect> log, Clock clock) {
         this.group = group;
         this.member = member;
         this.log = log;

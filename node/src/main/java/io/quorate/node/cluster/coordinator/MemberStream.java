@@ -6,6 +6,9 @@ import io.quorate.node.api.GroupMembers.Assignment;
 import io.quorate.node.api.GroupMembers.Heartbeat;
 import io.quorate.node.api.GroupMembers.Update;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.cluster.coordinator.runtime.CommandLog;
+import io.quorate.node.cluster.coordinator.state.Command;
+import io.quorate.node.cluster.coordinator.state.Effect;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +70,7 @@ public final class MemberStream implements GroupMembers.Stream {
     }
 
     /** Acknowledges the heartbeats that have arrived so far, once a majority has confirmed this leader. */
-    void acknowledge(CommandLog log) {
+    void acknowledge(CommandLog<Command, Effect> log) {
         if (received == acknowledged || confirming || !isOpen()) {
             return;
         }

@@ -133,10 +133,9 @@ public final class Plan {
             return "registry";
         }
         String name = groupOf(group).name().label();
-        if (InternalTopic.named(group.getTopic()).isEmpty()) {
-            return name;
-        }
-        return name + (InternalTopic.holdsRecords(group.getTopic()) ? " (audit log)" : " (offsets of consumer groups)");
+        return InternalTopic.named(group.getTopic())
+                .map(row -> name + " (" + row.label() + ")")
+                .orElse(name);
     }
 
     private static String fateOf(PlannedGroup group) {

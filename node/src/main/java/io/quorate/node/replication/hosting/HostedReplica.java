@@ -13,7 +13,7 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.Message;
 import java.util.function.Function;
 
-/** A replica as {@link LocalReplicas} drives it, whether its log holds records or the state of consumer groups. */
+/** A replica as {@link LocalReplicas} drives it, whether its log holds records or the commands of a coordinator. */
 public interface HostedReplica {
     /** Starts a replica from its log. */
     interface Starter {

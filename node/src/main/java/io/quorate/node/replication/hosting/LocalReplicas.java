@@ -80,7 +80,8 @@ public final class LocalReplicas {
     private final Executor filesExecutor;
     private final DirectoryQueues queues;
     private final Prng prng;
-    private final HostedReplica.Starter coordinators;
+    /** By topic, for those whose logs hold commands. */
+    private final Map<String, HostedReplica.Starter> starters = new LinkedHashMap<>();
     /** By group id. */
     private final Map<Long, ReplicaSlot> slots = new LinkedHashMap<>();
 
@@ -97,15 +98,7 @@ public final class LocalReplicas {
     private boolean recycling = true;
     private Runnable onStopped = () -> {};
 
-    /** @param coordinators starts the replicas that store consumer groups */
-    public LocalReplicas(
-            ReplicaContext context,
-            GroupDirectories directories,
-            Executor filesExecutor,
-            Prng prng,
-            HostedReplica.Starter coordinators) {
-        this.coordinators = coordinators;
-
+    public LocalReplicas(ReplicaContext context, GroupDirectories directories, Executor filesExecutor, Prng prng) {
         this.context = context;
         this.directories = directories;
         this.filesExecutor = filesExecutor;
@@ -120,6 +113,16 @@ public final class LocalReplicas {
                 groupId -> !stopped && !slots.containsKey(groupId));
         directories.tenures().onSetAside((groupId, why) -> context.loop()
                 .execute(() -> context.observer().onSetAside(groupId, why)));
+    }
+
+    /** The services that the replicas share. */
+    public ReplicaContext context() {
+        return context;
+    }
+
+    /** Says how the replicas of a coordinator's topic start. Call it before the first of its logs is open. */
+    public void register(InternalTopic topic, HostedReplica.Starter starter) {
+        starters.put(topic.topic(), starter);
     }
 
     /** Opens the replica, or updates its settings if it exists. A different tenure first ends the current one. */
@@ -268,11 +271,14 @@ public final class LocalReplicas {
                     prng.split());
             return campaigns.restrain(name.groupId(), core);
         };
-        return switch (InternalTopic.replicaOf(name.topic())) {
-            case PARTITION ->
-                new HostedPartition(new PartitionReplica(context, name, log, cores, slot.wanted.settings()));
-            case COORDINATOR -> coordinators.start(name, log, cores);
-        };
+        HostedReplica.Starter starter = starters.get(name.topic());
+        if (starter != null) {
+            return starter.start(name, log, cores);
+        }
+        if (!InternalTopic.holdsRecords(name.topic())) {
+            throw new IllegalStateException("no coordinator is registered for " + name.topic());
+        }
+        return new HostedPartition(new PartitionReplica(context, name, log, cores, slot.wanted.settings()));
     }
 
     /** Closes a log for which no replica was started. */

@@ -75,9 +75,7 @@ class HostedReplicaTest {
             new ReadTurns(1 << 20));
 
     private final LocalReplicas replicas =
-            new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1), (name, log, cores) -> {
-                throw new AssertionError("no coordinator is wanted");
-            });
+            new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1));
 
     private void settle() {
         loop.runAll();

@@ -68,10 +68,7 @@ class LocalReplicasTest {
             Features.NONE,
             new ReadTurns(1 << 20));
 
-    private final LocalReplicas replicas =
-            new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1), (name, log, cores) -> {
-                throw new AssertionError("no coordinator is wanted");
-            });
+    private final LocalReplicas replicas = new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1));
 
     LocalReplicasTest() {
         directories.tenures().open(NAME, LATER, FOUNDERS).orElseThrow().store().close();

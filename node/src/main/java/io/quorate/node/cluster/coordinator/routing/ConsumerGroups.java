@@ -3,10 +3,12 @@ package io.quorate.node.cluster.coordinator.routing;
 
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.cluster.ask.Questions;
-import io.quorate.node.cluster.coordinator.CoordinatorReplica;
+import io.quorate.node.cluster.coordinator.Coordinator;
+import io.quorate.node.cluster.coordinator.GroupCoordinatorType;
 import io.quorate.node.cluster.coordinator.GroupReports;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
+import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.replica.ReplicaContext;
@@ -15,8 +17,7 @@ import java.util.TreeMap;
 
 /** The parts of a node that serve consumer groups. They do nothing until a group is used. Event loop only. */
 public final class ConsumerGroups {
-    private final LocalLeaders local;
-    private final Attempts attempts;
+    private final CoordinatorRuntime<Coordinator> runtime;
     private final LagSurvey survey;
     private final OffsetRewind rewind;
     private final GroupApi api;
@@ -28,29 +29,21 @@ public final class ConsumerGroups {
             GroupSettings settings,
             MetadataService metadata,
             LocalReplicas replicas,
-            TopicCatalog catalog,
             Questions questions,
             KnownBreaks breaks) {
-        local = new LocalLeaders(node, metadata, replicas, catalog, settings);
-        local.register(questions);
-        attempts = new Attempts(node.loop(), node.observer());
+        TopicCatalog catalog = new TopicCatalog(metadata::registry);
+        runtime =
+                CoordinatorRuntime.of(new GroupCoordinatorType(node, settings, catalog), metadata, replicas, questions);
+        new LocalLeaders(runtime, replicas, catalog).register(questions);
         OffsetFinder finder = new OffsetFinder(node.loop(), node.locator(), catalog, questions);
-        survey = new LagSurvey(node.loop(), local, catalog, finder, node.observer());
+        survey = new LagSurvey(node.loop(), runtime, catalog, finder, node.observer());
         rewind = new OffsetRewind(breaks, catalog, node.features());
-        api = new GroupRequests(
-                node,
-                address,
-                settings,
-                catalog,
-                new Coordinators(metadata, local, questions),
-                attempts,
-                finder,
-                rewind);
+        api = new GroupRequests(node, address, settings, catalog, new Coordinators(runtime, questions), finder, rewind);
     }
 
     /** Returns the partition of the internal topic that stores a group. */
     public static int partitionOf(String group, int partitions) {
-        return Coordinators.partitionOf(group, partitions);
+        return CoordinatorRuntime.partitionOf(group, partitions);
     }
 
     public GroupApi api() {
@@ -60,27 +53,22 @@ public final class ConsumerGroups {
     /** Returns the coordinators on this node by their partition, to be read without asking a majority. */
     public SortedMap<Integer, GroupReports> coordinators() {
         SortedMap<Integer, GroupReports> led = new TreeMap<>();
-        for (CoordinatorReplica replica : local.replicas()) {
-            replica.coordinator()
-                    .ifOkOrElse(
-                            found -> led.put(replica.replica().name().partition(), found.unconfirmed()),
-                            elsewhere -> {});
-        }
+        runtime.serving().forEach((partition, coordinator) -> led.put(partition, coordinator.unconfirmed()));
         return led;
     }
 
     public void onRegistryChanged() {
-        local.replicas().forEach(CoordinatorReplica::onRegistryChanged);
+        runtime.onRegistryChanged();
     }
 
     /** Call at intervals. Checks the offsets against breaks, and renews the metrics. */
     public void housekeep() {
-        local.replicas().forEach(replica -> replica.coordinator().ifOkOrElse(rewind::housekeep, elsewhere -> {}));
+        runtime.serving().values().forEach(rewind::housekeep);
         survey.run();
     }
 
     /** From now on, requests are refused. */
     public void stop() {
-        attempts.stop();
+        runtime.attempts().stop();
     }
 }

@@ -17,29 +17,6 @@ import java.util.TreeMap;
 final class GroupQuestions {
     private GroupQuestions() {}
 
-    /** Asks the metadata leader to create the internal topic. */
-    record CreateTopic() implements Question<Boolean> {
-        static final int KIND = 1;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
-
-        @Override
-        public void write(FieldWriter out) {}
-
-        @Override
-        public void writeValue(FieldWriter out, Boolean created) {
-            out.flag(created);
-        }
-
-        @Override
-        public Boolean readValue(FieldReader in) {
-            return in.flag();
-        }
-    }
-
     /** Asks for the groups in one partition of the internal topic. */
     record ListGroups(int partition) implements Question<List<Summary>> {
         static final int KIND = 2;

@@ -16,6 +16,7 @@ import io.quorate.node.cluster.coordinator.Coordinator;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.MemberStream;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
+import io.quorate.node.cluster.coordinator.runtime.Attempts;
 import io.quorate.node.cluster.coordinator.state.Command;
 import io.quorate.node.cluster.coordinator.state.Effect;
 import io.quorate.node.feature.Feature;
@@ -56,7 +57,6 @@ final class GroupRequests implements GroupApi {
             GroupSettings settings,
             TopicCatalog catalog,
             Coordinators coordinators,
-            Attempts attempts,
             OffsetFinder finder,
             OffsetRewind rewind) {
         this.self = node.self();
@@ -64,7 +64,7 @@ final class GroupRequests implements GroupApi {
         this.settings = settings;
         this.catalog = catalog;
         this.coordinators = coordinators;
-        this.attempts = attempts;
+        this.attempts = coordinators.runtime().attempts();
         this.finder = finder;
         this.rewind = rewind;
         this.resets = new OffsetReset(catalog, finder, node.time(), node.features());
@@ -73,7 +73,7 @@ final class GroupRequests implements GroupApi {
     <T> void serve(Optional<Refusal> invalid, long sizeBytes, Consumer<Result<T>> answer, Attempts.Step<T> step) {
         invalid.ifPresentOrElse(
                 refusal -> attempts.tell(answer, new Result.Refused<>(refusal)),
-                () -> attempts.run(sizeBytes, coordinators.patienceMillis(), step, answer));
+                () -> attempts.run(sizeBytes, step, answer));
     }
 
     /** @param creates whether the request makes sense for a group that does not exist yet */
@@ -90,20 +90,15 @@ final class GroupRequests implements GroupApi {
     /** Like {@link #atCoordinator}, with a current registry. An older one might take a deleted topic for its successor. */
     <T> Attempts.Step<T> withCurrentTopics(
             String group, boolean creates, BiConsumer<Coordinator, Consumer<Result<T>>> step) {
-        return atCoordinator(
-                group,
-                creates,
-                (coordinator, answer) -> coordinators.whenCurrent(
-                        answer, () -> rewind.unlessMoving(group, answer, () -> step.accept(coordinator, answer))));
+        return atCoordinator(group, creates, (coordinator, answer) -> coordinators
+                .runtime()
+                .whenCurrent(answer, () -> rewind.unlessMoving(group, answer, () -> step.accept(coordinator, answer))));
     }
 
     /** Goes on with the result of a look-up. If it fails, the topic may be new, so it is repeated on a current registry. */
     private <V, T> void lookUp(Supplier<Result<V>> lookUp, Consumer<Result<T>> answer, Consumer<V> then) {
-        lookUp.get()
-                .ifOkOrElse(
-                        then,
-                        unknown -> coordinators.whenCurrent(
-                                answer, () -> lookUp.get().orRefuse(answer, then)));
+        lookUp.get().ifOkOrElse(then, unknown -> coordinators.runtime().whenCurrent(answer, () -> lookUp.get()
+                .orRefuse(answer, then)));
     }
 
     private Result<List<TopicPartition>> findTopics(List<String> topics) {
@@ -138,8 +133,8 @@ final class GroupRequests implements GroupApi {
 
     private Result<Location> location(String group, Result<Coordinator> found) {
         if (!(found instanceof Result.Refused<Coordinator> elsewhere) || !found.isRefusedAs(Reason.NOT_LEADER)) {
-            return found.map(here -> new Location(
-                    self.value(), address, coordinators.homeOf(group).partition()));
+            return found.map(here ->
+                    new Location(self.value(), address, coordinators.runtime().homeOf(group)));
         }
         String leader = elsewhere.refusal().metadata().get("leader_id");
         String itsAddress = elsewhere.refusal().metadata().get("leader_address");
@@ -148,7 +143,7 @@ final class GroupRequests implements GroupApi {
                 : new Result.Ok<>(new Location(
                         Integer.parseInt(leader),
                         itsAddress,
-                        coordinators.homeOf(group).partition()));
+                        coordinators.runtime().homeOf(group)));
     }
 
     @Override

@@ -9,9 +9,9 @@ import io.quorate.node.api.GroupOffsets;
 import io.quorate.node.api.GroupOffsets.Position;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.coordinator.Coordinator;
-import io.quorate.node.cluster.coordinator.CoordinatorReplica;
 import io.quorate.node.cluster.coordinator.GroupReports;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
+import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.group.ReplicaObserver.GroupGauge;
 import io.quorate.node.seam.EventLoop;
@@ -27,15 +27,20 @@ import java.util.TreeMap;
 /** Measures members and lag of the groups that this node coordinates, for its metrics. Event loop only. */
 final class LagSurvey {
     private final EventLoop loop;
-    private final LocalLeaders local;
+    private final CoordinatorRuntime<Coordinator> coordinators;
     private final TopicCatalog catalog;
     private final OffsetFinder finder;
     private final ReplicaObserver observer;
     private boolean running;
 
-    LagSurvey(EventLoop loop, LocalLeaders local, TopicCatalog catalog, OffsetFinder finder, ReplicaObserver observer) {
+    LagSurvey(
+            EventLoop loop,
+            CoordinatorRuntime<Coordinator> coordinators,
+            TopicCatalog catalog,
+            OffsetFinder finder,
+            ReplicaObserver observer) {
         this.loop = loop;
-        this.local = local;
+        this.coordinators = coordinators;
         this.catalog = catalog;
         this.finder = finder;
         this.observer = observer;
@@ -44,19 +49,19 @@ final class LagSurvey {
     void run() {
         if (!running) {
             running = true;
-            next(local.replicas().iterator(), new ArrayList<>());
+            next(coordinators.serving().keySet().iterator(), new ArrayList<>());
         }
     }
 
     /** Takes one coordinator at a time, so that the event loop is free in between. */
-    private void next(Iterator<CoordinatorReplica> replicas, List<GroupGauge> gauges) {
-        if (!replicas.hasNext()) {
+    private void next(Iterator<Integer> partitions, List<GroupGauge> gauges) {
+        if (!partitions.hasNext()) {
             running = false;
             observer.onGroupsMeasured(gauges);
-        } else if (replicas.next().coordinator() instanceof Result.Ok<Coordinator> led) {
-            measure(led.value().unconfirmed(), gauges, () -> loop.execute(() -> next(replicas, gauges)));
+        } else if (coordinators.coordinator(partitions.next()) instanceof Result.Ok<Coordinator> led) {
+            measure(led.value().unconfirmed(), gauges, () -> loop.execute(() -> next(partitions, gauges)));
         } else {
-            next(replicas, gauges);
+            next(partitions, gauges);
         }
     }
 

@@ -15,6 +15,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.coordinator.Coordinator;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.coordinator.routing.GroupQuestions.Place;
+import io.quorate.node.cluster.coordinator.runtime.Attempts;
 import io.quorate.node.cluster.coordinator.state.Command;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.feature.Features;

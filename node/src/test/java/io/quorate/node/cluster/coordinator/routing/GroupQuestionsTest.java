@@ -10,7 +10,6 @@ import io.quorate.node.api.GroupDescription.Summary;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
-import io.quorate.node.cluster.coordinator.routing.GroupQuestions.CreateTopic;
 import io.quorate.node.cluster.coordinator.routing.GroupQuestions.FindOffsets;
 import io.quorate.node.cluster.coordinator.routing.GroupQuestions.ListGroups;
 import io.quorate.node.cluster.coordinator.routing.GroupQuestions.Place;
@@ -22,12 +21,6 @@ import org.junit.jupiter.api.Test;
 /** The classes of release 1c4b6be0 wrote the bytes in this test. Its nodes share a cluster with newer ones. */
 @DisplayName("A question about consumer groups has the released bytes")
 class GroupQuestionsTest {
-    @Test
-    @DisplayName("when it asks for the internal topic")
-    void createTopic() {
-        assertBytes(new CreateTopic(), in -> new CreateTopic(), "01", new Result.Ok<>(true), "0101");
-    }
-
     @Test
     @DisplayName("when it asks for the groups of a coordinator")
     void listGroups() {

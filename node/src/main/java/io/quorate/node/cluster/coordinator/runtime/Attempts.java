@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.cluster.coordinator.routing;
+package io.quorate.node.cluster.coordinator.runtime;
 
 import io.quorate.node.api.NodeEvent;
 import io.quorate.node.api.Refusal;
@@ -10,6 +10,7 @@ import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.seam.GuardedLoop;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * leader. So the first request of a cluster succeeds although it creates the coordinators, and members return as soon
  * as an election ends. Event loop only.
  */
-final class Attempts {
+public final class Attempts {
     private static final Logger LOG = LoggerFactory.getLogger(Attempts.class);
 
     private static final long MAX_BYTES = 16 << 20;
@@ -29,40 +30,45 @@ final class Attempts {
     private static final int ATTEMPTS_PER_MILLI = 10;
 
     /** One attempt at a request. After NO_LEADER it must be safe to repeat. */
-    interface Step<T> {
+    public interface Step<T> {
         void run(Consumer<Result<T>> answer);
     }
 
     private final GuardedLoop loop;
     private final ReplicaObserver observer;
+    private final String subject;
+    private final LongSupplier patienceMillis;
     private long bytes;
     private int pausing;
     private boolean stopped;
 
-    Attempts(GuardedLoop loop, ReplicaObserver observer) {
+    /** @param patienceMillis how long a request that arrives now may wait for a leader */
+    Attempts(GuardedLoop loop, ReplicaObserver observer, String subject, LongSupplier patienceMillis) {
         this.loop = loop;
         this.observer = observer;
+        this.subject = subject;
+        this.patienceMillis = patienceMillis;
     }
 
     /** Returns a refusal after which the request is repeated. */
-    static <T> Result<T> later(String why) {
+    public static <T> Result<T> later(String why) {
         return new Result.Refused<>(Refusal.of(Reason.NO_LEADER, why).retryAfter(RETRY_MILLIS));
     }
 
     /** @param sizeBytes about the memory that the request takes until it is answered */
-    <T> void run(long sizeBytes, long patienceMillis, Step<T> step, Consumer<Result<T>> answer) {
+    public <T> void run(long sizeBytes, Step<T> step, Consumer<Result<T>> answer) {
         if (bytes + sizeBytes > MAX_BYTES) {
             tell(
                     answer,
                     new Result.Refused<>(Refusal.of(
                                     Reason.OVERLOADED,
-                                    "requests about groups take " + bytes + " bytes on this node, the limit is "
-                                            + MAX_BYTES + "; send fewer at once")
+                                    "requests about " + subject + " take " + bytes
+                                            + " bytes on this node, the limit is " + MAX_BYTES + "; send fewer at once")
                             .retryAfter(RETRY_MILLIS)));
             return;
         }
         bytes += sizeBytes;
-        long deadlineNanos = loop.clock().nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMillis);
+        long deadlineNanos = loop.clock().nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMillis.getAsLong());
         loop.run(() -> attempt(deadlineNanos, step, result -> {
             bytes -= sizeBytes;
             tell(answer, result);
@@ -91,7 +97,8 @@ final class Attempts {
         });
     }
 
-    <T> void tell(Consumer<Result<T>> answer, Result<T> result) {
+    /** Answers a request that was not run. */
+    public <T> void tell(Consumer<Result<T>> answer, Result<T> result) {
         if (result instanceof Result.Refused<T> refused) {
             observer.onRefused(NodeEvent.NO_GROUP, refused.refusal());
         }
@@ -103,7 +110,8 @@ final class Attempts {
         }
     }
 
-    void stop() {
+    /** From now on, requests are refused. */
+    public void stop() {
         stopped = true;
     }
 }

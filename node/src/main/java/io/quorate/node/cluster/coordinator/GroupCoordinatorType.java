@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator;
+
+import io.quorate.node.api.InternalTopic;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.coordinator.runtime.CommandLog;
+import io.quorate.node.cluster.coordinator.runtime.CoordinatorType;
+import io.quorate.node.cluster.coordinator.state.Command;
+import io.quorate.node.cluster.coordinator.state.CommandCodec;
+import io.quorate.node.cluster.coordinator.state.Effect;
+import io.quorate.node.cluster.coordinator.state.GroupStateMachine;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.Payload;
+import java.util.List;
+import java.util.function.BiConsumer;
+
+/** Describes the coordinators of consumer groups to their runtime. */
+public record GroupCoordinatorType(ReplicaContext node, GroupSettings settings, TopicCatalog catalog)
+        implements CoordinatorType<GroupStateMachine, Command, Effect, Coordinator> {
+    private static final int CREATION_QUESTION = 1;
+
+    @Override
+    public Topic topic() {
+        return new Topic(
+                InternalTopic.GROUPS,
+                "consumer groups",
+                Feature.CONSUMER_GROUPS,
+                settings.partitions(),
+                CREATION_QUESTION);
+    }
+
+    @Override
+    public GroupStateMachine newMachine(BiConsumer<EntryId, List<Result<Effect>>> onResults) {
+        return new GroupStateMachine(onResults::accept);
+    }
+
+    @Override
+    public List<Command> restatement(GroupStateMachine machine) {
+        return machine.restatement();
+    }
+
+    @Override
+    public Payload encode(Command command) {
+        return CommandCodec.encode(command);
+    }
+
+    @Override
+    public Payload entry(GroupStateMachine machine, List<Payload> commands) {
+        // The registry here may be behind that of an earlier leader.
+        boolean isWide = machine.isWide() || node.features().isOn(Feature.KAFKA_GROUPS);
+        return CommandCodec.entry(isWide, Expiry.isSure(node.time()), commands);
+    }
+
+    /** With a registry that lacks a partition of the state, the leader would leave it out of assignments. */
+    @Override
+    public boolean isReady(GroupStateMachine machine) {
+        return catalog.hasHeardOf(machine.newestPartition());
+    }
+
+    @Override
+    public Coordinator begin(Replica replica, GroupStateMachine machine, CommandLog<Command, Effect> log) {
+        return new Coordinator(replica, machine, log, catalog, settings);
+    }
+}

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.cluster.ReplicatedCounter.Add;
+import io.quorate.node.cluster.ReplicatedCounter.Leader;
+import io.quorate.node.cluster.VirtualCluster.Answer;
+import io.quorate.node.cluster.coordinator.runtime.Attempts;
+import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("A replicated counter on the coordinators' runtime")
+class CoordinatorRuntimeTest {
+    private final VirtualCluster cluster = new VirtualCluster(3);
+    private final Map<VirtualNode, CoordinatorRuntime<Leader>> runtimes = new LinkedHashMap<>();
+
+    @BeforeEach
+    void start() {
+        for (VirtualNode node : cluster.all()) {
+            node.onAdmitted = parts -> runtimes.put(
+                    node,
+                    CoordinatorRuntime.of(
+                            new ReplicatedCounter(), parts.metadata(), parts.replicas(), parts.questions()));
+            node.start();
+        }
+        cluster.awaitReady();
+    }
+
+    private Answer<Long> send(VirtualNode node, long amount) {
+        CoordinatorRuntime<Leader> runtime = runtimes.get(node);
+        Attempts.Step<Long> step = done -> runtime.find(
+                "key",
+                Optional::empty,
+                found -> found.orRefuse(done, leader -> leader.log().submit(new Add(false, amount), done)));
+        Answer<Long> answer = new Answer<>();
+        runtime.attempts().run(1, step, answer::take);
+        return answer;
+    }
+
+    private Answer<Long> add(VirtualNode node, long amount) {
+        Answer<Long> answer = send(node, amount);
+        cluster.await("the counter's answer", answer::isThere);
+        return answer;
+    }
+
+    private VirtualNode leaderAmong(List<VirtualNode> nodes) {
+        Predicate<VirtualNode> serves = node -> !runtimes.get(node).serving().isEmpty();
+        cluster.await("a leader of the counter", () -> nodes.stream().anyMatch(serves));
+        return nodes.stream().filter(serves).findFirst().orElseThrow();
+    }
+
+    /** The first request has the topic created. Its node may not become the leader, so it adds nothing. */
+    private VirtualNode firstLeader() {
+        add(cluster.node(1), 0);
+        // Leadership goes to the preferred replica.
+        cluster.run(5_000);
+        return leaderAmong(cluster.all());
+    }
+
+    private List<VirtualNode> allBut(VirtualNode left) {
+        return cluster.all().stream().filter(node -> !node.equals(left)).toList();
+    }
+
+    @Test
+    @DisplayName("gives each command of one turn its own result")
+    void counts() {
+        VirtualNode leader = firstLeader();
+
+        Answer<Long> first = send(leader, 5);
+        Answer<Long> second = add(leader, 2);
+
+        assertEquals(5, first.value());
+        assertEquals(7, second.value());
+    }
+
+    @Test
+    @DisplayName("sends a client from a follower to the leader")
+    void redirects() {
+        VirtualNode leader = firstLeader();
+
+        Refusal refusal = add(allBut(leader).get(0), 1).refusal();
+
+        assertEquals(Refusal.Reason.NOT_LEADER, refusal.reason());
+        assertEquals(Integer.toString(leader.id().value()), refusal.metadata().get("leader_id"));
+    }
+
+    @Test
+    @DisplayName("keeps its sum when the leader dies")
+    void survivesItsLeader() {
+        VirtualNode leader = firstLeader();
+        assertEquals(5, add(leader, 5).value());
+
+        leader.crash();
+
+        assertEquals(7, add(leaderAmong(allBut(leader)), 2).value());
+    }
+
+    @Test
+    @DisplayName("tells the client of a leader that is cut off that the outcome is unknown, and goes on without it")
+    void leaderIsCutOff() {
+        VirtualNode leader = firstLeader();
+        assertEquals(5, add(leader, 5).value());
+
+        cluster.network().isolate(leader.id());
+
+        assertEquals(Refusal.Reason.LEADERSHIP_LOST, add(leader, 100).refusal().reason());
+        assertEquals(7, add(leaderAmong(allBut(leader)), 2).value());
+    }
+}
