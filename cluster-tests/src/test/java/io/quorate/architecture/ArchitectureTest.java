@@ -8,12 +8,15 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaCodeUnitAccess;
 import com.tngtech.archunit.core.domain.JavaField;
+import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.domain.JavaParameterizedType;
 import com.tngtech.archunit.core.domain.JavaType;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
@@ -383,6 +386,44 @@ class ArchitectureTest {
                         .accessField("io.quorate.node.api.InternalTopic", row)
                         .orShould()
                         .accessField(alias, "TOPIC"));
+    }
+
+    @TestFactory
+    @DisplayName("reports are values:")
+    Stream<DynamicTest> reports() {
+        return Stream.of(
+                rule(
+                        "reports and events use no live replica, Raft core or log",
+                        noClasses()
+                                .that()
+                                .resideInAnyPackage(
+                                        "io.quorate.node.cluster.report..", "io.quorate.node.cluster.events..")
+                                .should()
+                                .dependOnClassesThat(describe("are live", ArchitectureTest::isLive))),
+                rule(
+                        "replication hands no replica to other code; the registry and coordinators create their own",
+                        noClasses()
+                                .that()
+                                .resideOutsideOfPackage("io.quorate.node.replication..")
+                                .should()
+                                .accessTargetWhere(describe("hands out a replica", ArchitectureTest::showsReplica))));
+    }
+
+    private static boolean isLive(JavaClass type) {
+        return Set.of("Replica", "PartitionReplica", "PartitionLog", "RaftCore", "LogStore")
+                        .contains(type.getSimpleName())
+                && !type.getPackageName().endsWith(".v1");
+    }
+
+    /** Whether a method of replication returns a replica, or passes one to a callback. It may take the caller's own. */
+    private static boolean showsReplica(JavaAccess<?> access) {
+        return access.getTargetOwner().getPackageName().startsWith("io.quorate.node.replication")
+                && access.getTarget().resolveMember().orElse(null) instanceof JavaMethod method
+                && Stream.concat(
+                                Stream.of(method.getReturnType()),
+                                method.getParameterTypes().stream().filter(JavaParameterizedType.class::isInstance))
+                        .flatMap(type -> type.getAllInvolvedRawTypes().stream())
+                        .anyMatch(type -> type.getName().equals("io.quorate.node.replication.replica.Replica"));
     }
 
     @TestFactory

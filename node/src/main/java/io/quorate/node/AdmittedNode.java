@@ -288,7 +288,7 @@ final class AdmittedNode {
                 replicas,
                 questions,
                 new KnownBreaks(loop, time, questions, leaders, peers, life));
-        missingLogs = new MissingLogs(life, replicas, warnings);
+        missingLogs = new MissingLogs(life, replicas.reports(), warnings);
         replicas.campaigns().holdBelow(life.get().groupId());
         firstLeaders = new FirstLeaders(self, replicas.campaigns(), this::registry, questions, peers);
         balancer = new LeaderBalancer(
@@ -297,7 +297,7 @@ final class AdmittedNode {
                 disk,
                 settings.raft().electionTimeoutTicks(),
                 all::members,
-                () -> gossip.changes() + metadata.replica().appliedIndex(),
+                () -> gossip.changes() + metadata.appliedIndex(),
                 node -> registry().maintenance().isDrained(node.value()));
         ticks = new NodeTicks(
                 loop, settings.tickMillis(), time, disk, ticked, balancer, liveness, peers::isUp, gossip::tellState);
@@ -306,7 +306,7 @@ final class AdmittedNode {
         ClusterDescription description = new ClusterDescription(
                 settings,
                 metadata,
-                replicas,
+                replicas.reports(),
                 leaders,
                 peers,
                 disk,
@@ -329,7 +329,7 @@ final class AdmittedNode {
                 new ObservedRequests(loop.clock(), observer),
                 groups.api(),
                 security,
-                new CaughtUpCheck(self, loop.clock(), metadata, replicas, leaders, peers));
+                new CaughtUpCheck(self, loop.clock(), metadata, replicas.reports(), leaders, peers));
         duties = security.begin(context, metadata, questions, history, router::openInternal, seams.prng());
         sources = new Sources(
                 questions,
@@ -381,13 +381,11 @@ final class AdmittedNode {
     }
 
     private OptionalLong offsetAt(long groupId, long index) {
-        return replicas.replica(groupId)
-                .map(replica -> replica.core().offsetAt(index))
-                .orElse(OptionalLong.empty());
+        return replicas.reports().offsetAt(groupId, index);
     }
 
     int replicaCount() {
-        return replicas.count();
+        return replicas.reports().count();
     }
 
     NodeJournal journal() {
@@ -436,7 +434,7 @@ final class AdmittedNode {
         metadata.begin();
         awaitCurrentRegistry();
         duties.onRegistryChanged();
-        journal.started(settings, directory.incarnation(), ticked);
+        journal.started(settings, directory.incarnation(), replicas.reports());
         ticks.start();
         timers.repeat(Job.HOUSEKEEPING, settings.housekeepingMillis(), () -> {
             all.housekeep();

@@ -42,11 +42,11 @@ final class AllReplicas {
 
     /** Returns false if the message's group has no replica here. */
     boolean stepUnreadable(NodeId from, PeerMessage.Unreadable message) {
-        Optional<Replica> replica = message.groupId() == GroupName.METADATA.groupId()
-                ? Optional.of(metadata.replica())
-                : partitions.replica(message.groupId());
-        replica.ifPresent(found -> found.stepUnreadable(from, message));
-        return replica.isPresent();
+        if (message.groupId() == GroupName.METADATA.groupId()) {
+            metadata.replica().stepUnreadable(from, message);
+            return true;
+        }
+        return partitions.stepUnreadable(from, message);
     }
 
     /** The connection to a node broke. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
-import io.quorate.logstore.SegmentInfo;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.NodeWarnings;
@@ -21,7 +20,8 @@ import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.group.MemberId;
-import io.quorate.node.replication.hosting.LocalReplicas;
+import io.quorate.node.replication.hosting.LogFacts;
+import io.quorate.node.replication.hosting.ReplicaReports;
 import io.quorate.node.replication.repair.Scrubber;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.log.NodeId;
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterDescription {
     private final NodeSettings settings;
     private final MetadataService metadata;
-    private final LocalReplicas replicas;
+    private final ReplicaReports replicas;
     private final Leaders leaders;
     private final Peers peers;
     private final DiskWatch disk;
@@ -62,7 +62,7 @@ final class ClusterDescription {
     ClusterDescription(
             NodeSettings settings,
             MetadataService metadata,
-            LocalReplicas replicas,
+            ReplicaReports replicas,
             Leaders leaders,
             Peers peers,
             DiskWatch disk,
@@ -93,7 +93,7 @@ final class ClusterDescription {
     /** Has all that {@link #topic} reads. */
     Topology.Version version() {
         return new Topology.Version(
-                metadata.replica().appliedIndex(),
+                metadata.appliedIndex(),
                 leaders.changes(),
                 metadata.members().stream()
                         .filter(peers::takesPart)
@@ -217,11 +217,7 @@ final class ClusterDescription {
     }
 
     OptionalLong logBytes(long groupId) {
-        return replicas.replica(groupId).filter(replica -> replica.isRunning() && !replica.isBeingReplaced()).stream()
-                .mapToLong(replica -> replica.store().segments().stream()
-                        .mapToLong(SegmentInfo::bytes)
-                        .sum())
-                .findFirst();
+        return replicas.log(groupId).map(LogFacts::bytes).orElse(OptionalLong.empty());
     }
 
     private String peerAddress(NodeId node) {

@@ -9,12 +9,10 @@ import io.quorate.node.cluster.events.FollowerLag;
 import io.quorate.node.cluster.events.RefusalCounts;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.group.ReplicaObserver;
-import io.quorate.node.replication.replica.Replica;
-import io.quorate.node.replication.replica.TickedReplicas;
+import io.quorate.node.replication.hosting.ReplicaReports;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.time.ClusterClock;
-import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import java.util.function.LongFunction;
 
@@ -53,7 +51,7 @@ final class NodeJournal {
         return lag;
     }
 
-    void started(NodeSettings settings, long diskId, TickedReplicas replicas) {
+    void started(NodeSettings settings, long diskId, ReplicaReports replicas) {
         recorder.record(
                 EventKind.NODE_STARTED,
                 0,
@@ -62,18 +60,13 @@ final class NodeJournal {
         watchFollowers(replicas);
     }
 
-    private void watchFollowers(TickedReplicas replicas) {
+    private void watchFollowers(ReplicaReports replicas) {
         timer = loop.schedule(FollowerLag.INTERVAL_MILLIS * 1_000_000, () -> {
-            replicas.visitActive(this::look);
+            replicas.visitActiveLeaders(lag::look);
             lag.endOfRound();
             clocks.look(time.view());
             watchFollowers(replicas);
         });
-    }
-
-    private boolean look(Replica replica) {
-        return replica.core().role() == RaftCore.Role.LEADER
-                && lag.look(replica.name().groupId(), replica.core());
     }
 
     void onPeer(NodeId peer, boolean connected) {

@@ -36,7 +36,6 @@ import io.quorate.node.cluster.security.Security;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.LeaderLocator;
-import io.quorate.node.replication.hosting.HostedReplica;
 import io.quorate.node.replication.hosting.LeaderBalancer;
 import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.partition.PartitionRefusals;
@@ -199,11 +198,10 @@ final class RequestRouter implements NodeApi {
 
     @Override
     public void acceptLoss(TopicPartition partition, Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        Result<HostedReplica> found = guarded(() -> findTopic(partition.topic())
+        Result<GroupName> found = guarded(() -> findTopic(partition.topic())
                 .flatMap(topic -> metadata.registry().findPartition(partition))
-                .flatMap(state -> localGroup(partition, state))
-                .flatMap(replicas::findHosted));
-        ask(found, answer, hosted -> hosted.replica().acceptLoss(gone, lost -> tell(answer, lost)));
+                .flatMap(state -> localGroup(partition, state)));
+        ask(found, answer, group -> replicas.acceptLoss(group, gone, lost -> tell(answer, lost)));
     }
 
     private Result<PartitionReplica> findReplica(TopicPartition partition, SessionToken session) {
@@ -270,7 +268,7 @@ final class RequestRouter implements NodeApi {
                                 "node " + preferred.value() + " is drained; `quorate node undrain " + preferred.value()
                                         + "` lets it lead")
                         .with("node", preferred.value()))
-                : LeaderBalancer.handOverNow(replica.replica(), preferred);
+                : LeaderBalancer.handOverNow(replica, preferred);
     }
 
     @Override

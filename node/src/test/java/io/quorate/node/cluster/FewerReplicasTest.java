@@ -9,7 +9,7 @@ import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
-import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.hosting.ReplicaBugs;
 import io.quorate.node.seam.PeerMessage;
 import java.util.List;
 import java.util.function.Predicate;
@@ -80,18 +80,14 @@ class FewerReplicasTest {
             case DISK_HANGS -> first.hangDisk();
             case DISK_FULL -> first.disk().leaveFree(VirtualCluster.DISK.criticalFreeBytes() - (1 << 20));
             case NODE_DEAD -> first.kill();
-            case REPLICA_FAILED -> {
-                Replica replica = nodes.reporters
-                        .get(first.id().value())
-                        .sources()
-                        .orElseThrow()
-                        .replicas()
-                        .replica(groupId)
-                        .orElseThrow();
-                replica.run(() -> {
-                    throw new IllegalStateException("a bug");
-                });
-            }
+            case REPLICA_FAILED ->
+                ReplicaBugs.provoke(
+                        nodes.reporters
+                                .get(first.id().value())
+                                .sources()
+                                .orElseThrow()
+                                .replicas(),
+                        groupId);
         }
     }
 

@@ -17,8 +17,8 @@ import io.quorate.node.cluster.report.Reporter;
 import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.replication.hosting.ReplicaFacts;
 import io.quorate.node.replication.repair.ScrubSettings;
-import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
@@ -134,12 +134,11 @@ public final class UncheckedNode {
     }
 
     /** For use between events. Empty unless a replica of the group runs here. */
-    public Optional<Replica> replica(long groupId) {
+    public Optional<ReplicaFacts> replica(long groupId) {
         return sources()
                 .flatMap(node -> groupId == GroupName.METADATA.groupId()
-                        ? Optional.of(node.metadata().replica())
-                        : node.replicas().replica(groupId))
-                .filter(Replica::isRunning);
+                        ? node.metadata().facts()
+                        : node.reports().facts(groupId));
     }
 
     /** Asks for the status of the cluster. Does nothing if the node is down. */

@@ -60,9 +60,9 @@ final class Faults {
                         .filter(other -> other != node)
                         .flatMap(other -> other.replica(GroupName.METADATA.groupId()).stream())
                         .filter(replica -> replica.appliedIndex() > 0
-                                && replica.core()
+                                && replica.raft()
                                         .membership()
-                                        .isVoter(replica.core().self()))
+                                        .isVoter(replica.raft().self()))
                         .count()
                 >= 2;
     }

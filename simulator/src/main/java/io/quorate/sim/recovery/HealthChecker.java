@@ -4,8 +4,8 @@ package io.quorate.sim.recovery;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.replication.group.GroupName;
-import io.quorate.node.replication.replica.Replica;
-import io.quorate.raft.RaftCore;
+import io.quorate.node.replication.group.RaftFacts;
+import io.quorate.node.replication.hosting.ReplicaFacts;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
@@ -83,12 +83,12 @@ final class HealthChecker {
         boolean isServed = isConnected();
         for (Map.Entry<Long, Integer> wanted : wantedVoters().entrySet()) {
             long groupId = wanted.getKey();
-            Optional<RaftCore> leader = cluster.leaderOf(groupId).map(Replica::core);
+            Optional<RaftFacts> leader = cluster.leaderOf(groupId).map(ReplicaFacts::raft);
             if (leader.isEmpty()) {
                 isServed = false;
                 continue;
             }
-            RaftCore core = leader.get();
+            RaftFacts core = leader.get();
             for (List<NodeId> voters : core.membership().electorates()) {
                 int working = 0;
                 int trusted = 0;
@@ -98,7 +98,7 @@ final class HealthChecker {
                     absence.ifPresent(found -> absent.put(voter, found));
                     boolean isReplaced = cluster.nodeOf(member)
                             .replica(groupId)
-                            .filter(replica -> !replica.core().self().equals(member))
+                            .filter(replica -> !replica.raft().self().equals(member))
                             .isPresent();
                     long millis =
                             absence.map(found -> now - found.sinceMillis()).orElse(0L);
@@ -126,7 +126,7 @@ final class HealthChecker {
                 .allMatch(other -> cluster.network.isOpen(one.id(), other.id())));
     }
 
-    private Optional<Absence> absenceOf(Voter voter, RaftCore leader) {
+    private Optional<Absence> absenceOf(Voter voter, RaftFacts leader) {
         UncheckedNode node = cluster.nodeOf(voter.member());
         boolean isFit = !faults.isSick(node)
                 && cluster.network.isOpen(

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.group.GroupName;
-import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.coverage.RareState;
@@ -237,7 +237,7 @@ public final class OperatorRun {
     /** Starts, readmits and undrains the members, and switches off the other machines. */
     private void followManual() {
         if (cluster.leaderOf(GroupName.METADATA.groupId())
-                .filter(leader -> leader.appliedIndex() == leader.core().lastIndex())
+                .filter(leader -> leader.appliedIndex() == leader.raft().lastIndex())
                 .isEmpty()) {
             return;
         }
@@ -271,9 +271,8 @@ public final class OperatorRun {
         for (PartitionClients partition : clients.present()) {
             if (cluster.nodes.stream()
                     .flatMap(node -> node.sources().stream())
-                    .flatMap(node ->
-                            node.replicas().replica(partition.partition().groupId()).stream())
-                    .anyMatch(Replica::isQuarantined)) {
+                    .flatMap(node -> node.reports().view(partition.partition().groupId()).stream())
+                    .anyMatch(view -> view.role() == ClusterView.ReplicaRole.QUARANTINED)) {
                 commands.acceptLoss(partition.partition());
             }
         }
@@ -306,7 +305,7 @@ public final class OperatorRun {
             return false;
         }
         return cluster.leaderOf(groupId)
-                .map(leader -> leader.core().membership())
+                .map(leader -> leader.raft().membership())
                 .filter(members -> !members.isJoint()
                         && wanted.stream()
                                 .allMatch(partition -> partition.isSettled()

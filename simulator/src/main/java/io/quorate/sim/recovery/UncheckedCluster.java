@@ -7,7 +7,7 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.replication.group.MemberId;
-import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.hosting.ReplicaFacts;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
@@ -89,8 +89,9 @@ final class UncheckedCluster {
     /** Sends a request to every node that believes to lead a group. */
     void atLeaders(long groupId, Consumer<NodeApi> request) {
         nodes.stream()
-                .filter(node ->
-                        node.replica(groupId).filter(Replica::isReadyLeader).isPresent())
+                .filter(node -> node.replica(groupId)
+                        .filter(ReplicaFacts::isReadyLeader)
+                        .isPresent())
                 .forEach(node -> node.onLoop(runtime -> request.accept(runtime.api())));
     }
 
@@ -103,11 +104,11 @@ final class UncheckedCluster {
     }
 
     /** The replica that leads a group in the highest term. */
-    Optional<Replica> leaderOf(long groupId) {
+    Optional<ReplicaFacts> leaderOf(long groupId) {
         return nodes.stream()
                 .flatMap(node -> node.replica(groupId).stream())
-                .filter(Replica::isReadyLeader)
-                .max(Comparator.comparingLong(replica -> replica.core().term()));
+                .filter(ReplicaFacts::isReadyLeader)
+                .max(Comparator.comparingLong(replica -> replica.raft().term()));
     }
 
     void cutOff(List<UncheckedNode> side) {
@@ -191,8 +192,8 @@ final class UncheckedCluster {
                             group.lastIndex(),
                             node.replica(group.groupId())
                                     .map(replica ->
-                                            MemberId.readable(replica.core().self() + " in "
-                                                    + replica.core().membership()))
+                                            MemberId.readable(replica.raft().self() + " in "
+                                                    + replica.raft().membership()))
                                     .orElse(""),
                             group.failure())));
         }

@@ -99,7 +99,7 @@ final class VoterChecker implements ReplicaObserver {
     void onWhole(List<Long> groupIds) {
         electorates.clear();
         groupIds.forEach(groupId -> cluster.leaderOf(groupId)
-                .ifPresent(leader -> note(groupId, leader.core().membership())));
+                .ifPresent(leader -> note(groupId, leader.raft().membership())));
     }
 
     /** The groups that may have lost the disks of a majority. Only a recovery can help those. */

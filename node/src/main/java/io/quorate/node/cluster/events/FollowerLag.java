@@ -3,9 +3,9 @@ package io.quorate.node.cluster.events;
 
 import io.quorate.node.api.EventKind;
 import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.group.RaftFacts;
 import io.quorate.node.seam.Clock;
 import io.quorate.raft.FollowerStatus;
-import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import java.util.Iterator;
 import java.util.Map;
@@ -63,28 +63,28 @@ public final class FollowerLag {
      *
      * @return false if the group needs no further check until it wakes
      */
-    public boolean look(long groupId, RaftCore core) {
+    public boolean look(long groupId, RaftFacts leader) {
         LedGroup led = groups.get(groupId);
         boolean isFirst = false;
-        if (led == null || led.term != core.term()) {
+        if (led == null || led.term != leader.term()) {
             isFirst = true;
-            led = new LedGroup(core.term(), core.commitIndex());
+            led = new LedGroup(leader.term(), leader.commitIndex());
             groups.put(groupId, led);
         }
         led.seen = true;
         // A node can return as another member. It must not inherit the lag of the one that has left.
-        led.followers.keySet().removeIf(member -> !core.membership().isMember(member));
-        if (core.isQuiescent() && led.allCaughtUp() && !core.missesFollowers()) {
+        led.followers.keySet().removeIf(member -> !leader.membership().isMember(member));
+        if (leader.isQuiescent() && led.allCaughtUp() && !leader.missesFollowers()) {
             return false; // A group is idle only if its followers have everything, or are absent.
         }
-        for (FollowerStatus status : core.followers()) {
+        for (FollowerStatus status : leader.followers()) {
             Follower follower = led.followers.computeIfAbsent(status.follower(), node -> new Follower());
             // The first check has no previous one. Under load, a healthy follower often lacks the newest commit.
             if (!isFirst || !status.replicating()) {
-                look(groupId, led, follower, status, core.lastIndex());
+                look(groupId, led, follower, status, leader.lastIndex());
             }
         }
-        led.lastIndex = core.lastIndex();
+        led.lastIndex = leader.lastIndex();
         return true;
     }
 

@@ -13,6 +13,7 @@ import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.StateMachine;
+import io.quorate.node.replication.hosting.ReplicaFacts;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.replication.replica.Proposals;
 import io.quorate.node.replication.replica.ReadBarrier;
@@ -139,6 +140,16 @@ public final class MetadataService implements ReplicaListener {
 
     public Replica replica() {
         return replica;
+    }
+
+    /** Empty unless the registry's replica runs. */
+    public Optional<ReplicaFacts> facts() {
+        return ReplicaFacts.of(replica);
+    }
+
+    /** Rises with each change of the registry that this node applies. */
+    public long appliedIndex() {
+        return replica.appliedIndex();
     }
 
     /** Returns the nodes that belong to the cluster, by id. */
@@ -332,7 +343,9 @@ public final class MetadataService implements ReplicaListener {
     // ---- checks
 
     private Optional<Refusal> whyNotLeading() {
-        return proposals.whyNotLeading().or(() -> locator.noQuorum(GroupName.METADATA, replica.core().membership()));
+        return proposals
+                .whyNotLeading()
+                .or(() -> locator.noQuorum(GroupName.METADATA, replica.core().membership()));
     }
 
     private Optional<Refusal> whyOutOfService() {

@@ -6,8 +6,7 @@ import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.TopicState.PartitionState;
 import io.quorate.node.replication.group.GroupName;
-import io.quorate.node.replication.hosting.HostedReplica;
-import io.quorate.node.replication.hosting.LocalReplicas;
+import io.quorate.node.replication.hosting.ReplicaReports;
 import io.quorate.node.seam.Life;
 import java.util.List;
 import java.util.function.Supplier;
@@ -28,10 +27,10 @@ public final class MissingLogs {
     private static final String WARNING = "missing-logs";
 
     private final Supplier<Life> life;
-    private final LocalReplicas replicas;
+    private final ReplicaReports replicas;
     private final NodeWarnings warnings;
 
-    public MissingLogs(Supplier<Life> life, LocalReplicas replicas, NodeWarnings warnings) {
+    public MissingLogs(Supplier<Life> life, ReplicaReports replicas, NodeWarnings warnings) {
         this.life = life;
         this.replicas = replicas;
         this.warnings = warnings;
@@ -62,10 +61,8 @@ public final class MissingLogs {
                 && partition.isSettled()
                 && (replicas.isOver(partition.groupId())
                         || partition.placement() > 0
-                                && replicas.hosted(partition.groupId())
-                                        .map(HostedReplica::replica)
-                                        .filter(replica -> replica.isRunning()
-                                                && replica.core().lastIndex() == 0)
+                                && replicas.facts(partition.groupId())
+                                        .filter(replica -> replica.raft().lastIndex() == 0)
                                         .isPresent());
     }
 }

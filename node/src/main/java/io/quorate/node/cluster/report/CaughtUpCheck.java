@@ -4,13 +4,11 @@ package io.quorate.node.cluster.report;
 import io.quorate.node.cluster.leaders.Leaders;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Peers;
-import io.quorate.node.replication.hosting.LocalReplicas;
+import io.quorate.node.replication.hosting.ReplicaReports;
 import io.quorate.node.replication.replica.ReadBarrier;
-import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.Clock;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayDeque;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
@@ -31,7 +29,7 @@ public final class CaughtUpCheck {
     private final NodeId self;
     private final Clock clock;
     private final MetadataService metadata;
-    private final LocalReplicas replicas;
+    private final ReplicaReports replicas;
     private final Leaders leaders;
     private final Peers peers;
 
@@ -42,7 +40,7 @@ public final class CaughtUpCheck {
     private boolean isListed;
 
     public CaughtUpCheck(
-            NodeId self, Clock clock, MetadataService metadata, LocalReplicas replicas, Leaders leaders, Peers peers) {
+            NodeId self, Clock clock, MetadataService metadata, ReplicaReports replicas, Leaders leaders, Peers peers) {
         this.self = self;
         this.clock = clock;
         this.metadata = metadata;
@@ -86,17 +84,9 @@ public final class CaughtUpCheck {
                     .partition(groupId)
                     .flatMap(partition -> partition.memberOn(self))
                     .isPresent();
-            if (!isStillHere || staysLeaderless()) {
-                return;
-            }
-            Optional<Replica> following = replicas.replica(groupId)
-                    .filter(replica ->
-                            replica.isRunning() && replica.core().leader().isPresent());
-            if (following.isPresent()) {
+            if (isStillHere && !staysLeaderless()) {
                 openQuestions++;
-                following.get().awaitLinearizable(this);
-            } else {
-                behind.add(this);
+                replicas.awaitLinearizable(groupId, this);
             }
         }
 

@@ -2,15 +2,13 @@
 package io.quorate.node.cluster.report;
 
 import io.quorate.internal.v1.LogReport;
-import io.quorate.logstore.SegmentInfo;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.Voters;
 import io.quorate.node.replication.group.MemberId;
-import io.quorate.node.replication.hosting.HostedReplica;
-import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.group.RaftFacts;
+import io.quorate.node.replication.hosting.ReplicaFacts;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.Membership;
-import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import io.quorate.v1.Group;
 import io.quorate.v1.Topic;
@@ -49,8 +47,8 @@ final class Census {
         this.loop = loop;
         this.node = node;
         this.load = load;
-        roles = new Shared<>(loop, node.replicas()::count, this::countRoles);
-        logs = new Shared<>(loop, node.replicas()::count, this::measureLogs);
+        roles = new Shared<>(loop, node.reports()::count, this::countRoles);
+        logs = new Shared<>(loop, node.reports()::count, this::measureLogs);
         topics = new Shared<>(
                 loop, () -> List.of(node.registryIndex(), node.leaders().changes(), node.unheard()), this::listTopics);
     }
@@ -71,7 +69,7 @@ final class Census {
     }
 
     private long shareMillis() {
-        return node.replicas().count() / REPLICAS_PER_MILLI;
+        return node.reports().count() / REPLICAS_PER_MILLI;
     }
 
     private void listTopics(Consumer<List<Topic>> then) {
@@ -90,9 +88,9 @@ final class Census {
         int[] leaders = {0};
         int[] texts = {0};
         Consumer<Long> look = groupId -> {
-            Optional<Replica> sound = node.replicas().replica(groupId).filter(Census::isSound);
+            Optional<ReplicaFacts> sound = node.reports().facts(groupId).filter(Census::isSound);
             if (sound.isEmpty()) {
-                node.replicas().view(groupId).ifPresent(view -> {
+                node.reports().view(groupId).ifPresent(view -> {
                     Group whole = ViewCodec.toProto(view);
                     boolean named = !view.failure().isEmpty() && texts[0]++ < MAX_FAILURE_TEXTS;
                     troubled.add(Group.newBuilder()
@@ -104,55 +102,50 @@ final class Census {
                                     named || view.failure().isEmpty() ? view.failure() : "`quorate explain` says why")
                             .build());
                 });
-            } else if (sound.get().core().role() == RaftCore.Role.LEADER) {
+            } else if (sound.get().raft().leads()) {
                 leaders[0]++;
-                weakened(sound.get()).ifPresent(troubled::add);
+                weakened(groupId, sound.get().raft()).ifPresent(troubled::add);
             }
         };
-        Slices.each(loop, node.replicas().groupIds(), look, () -> then.accept(new Roles(troubled, leaders[0])));
+        Slices.each(loop, node.reports().groupIds(), look, () -> then.accept(new Roles(troubled, leaders[0])));
     }
 
     /** Only the leader knows if the voters are not the wanted ones, or if a follower lags whose node is heard. */
-    private Optional<Group> weakened(Replica leader) {
-        RaftCore core = leader.core();
-        long groupId = leader.name().groupId();
+    private Optional<Group> weakened(long groupId, RaftFacts leader) {
         boolean hasWantedVoters = node.registry()
                 .partition(groupId)
                 .filter(wanted ->
-                        wanted.isSettled() && core.membership().voters().equals(wanted.holders()))
+                        wanted.isSettled() && leader.membership().voters().equals(wanted.holders()))
                 .isPresent();
-        boolean mayLag = core.followers().stream()
-                .anyMatch(follower -> follower.matchIndex() < core.commitIndex()
+        boolean mayLag = leader.followers().stream()
+                .anyMatch(follower -> follower.matchIndex() < leader.commitIndex()
                         && node.peers().takesPart(MemberId.node(follower.follower())));
         if (hasWantedVoters && !mayLag) {
             return Optional.empty();
         }
-        Group whole = ViewCodec.toProto(node.withLag().apply(leader.view(0)));
+        Group whole = ViewCodec.toProto(
+                node.withLag().apply(node.reports().view(groupId).orElseThrow()));
         Group.Builder group = Group.newBuilder()
                 .setGroupId(groupId)
                 .setRole(whole.getRole())
                 .setLeaderId(whole.getLeaderId())
                 .setLastIndex(whole.getLastIndex());
         // The former voters are needed until a change is committed.
-        Membership members = core.membership();
+        Membership members = leader.membership();
         List<NodeId> voters = members.isJoint() ? members.outgoing() : members.voters();
         voters.forEach(voter -> group.addVoters(MemberId.node(voter).value()));
         whole.getFollowersList().stream().filter(Voters::lags).forEach(group::addFollowers);
         node.registry().partition(groupId).ifPresent(wanted -> voters.stream()
-                .filter(voter -> !voter.equals(core.self()) && !wanted.runs(voter))
+                .filter(voter -> !voter.equals(leader.self()) && !wanted.runs(voter))
                 .forEach(voter -> group.addFollowers(
                         Voters.neverConfirming(MemberId.node(voter).value()))));
         return hasWantedVoters && group.getFollowersCount() == 0 ? Optional.empty() : Optional.of(group.build());
     }
 
-    private static boolean isSound(Replica replica) {
-        RaftCore core = replica.core();
-        return replica.isRunning()
-                && !replica.isQuarantined()
-                && !replica.health().isStuck()
-                && core.lastIndex() > 0
-                && (long) core.ticksWithoutCommit() * replica.context().disk().tickMillis()
-                        < ClusterSnapshot.GroupView.STUCK_MILLIS;
+    private static boolean isSound(ReplicaFacts replica) {
+        return !replica.isStuck()
+                && replica.raft().lastIndex() > 0
+                && replica.uncommittedMillis() < ClusterSnapshot.GroupView.STUCK_MILLIS;
     }
 
     private void measureLogs(Consumer<Logs> then) {
@@ -160,7 +153,7 @@ final class Census {
         long[] bytes = {0};
         Slices.each(
                 loop,
-                node.replicas().groupIds(),
+                node.reports().groupIds(),
                 groupId -> logOf(groupId).ifPresent(log -> {
                     found.add(log.build());
                     bytes[0] += log.getBytes();
@@ -170,39 +163,20 @@ final class Census {
 
     /** Empty unless this node has a replica that runs. */
     Optional<LogReport.Builder> logOf(long groupId) {
-        return node.replicas()
-                .hosted(groupId)
-                .filter(hosted -> hosted.replica().isRunning())
-                .map(this::measure);
-    }
-
-    private LogReport.Builder measure(HostedReplica hosted) {
-        Replica replica = hosted.replica();
-        RaftCore core = replica.core();
-        // After a start, the entries that are not applied yet are only on the disk.
-        long committed = core.offsetAt(core.commitIndex() + 1)
-                .orElseGet(() -> hosted.view().highWatermark());
-        LogReport.Builder log = LogReport.newBuilder()
-                .setGroupId(replica.name().groupId())
-                .setGeneration(core.term())
-                .setLeaderId(
-                        core.leader().map(MemberId::node).map(NodeId::value).orElse(0))
-                .setLowWatermark(replica.lowWatermark())
-                .setCommittedOffset(committed)
-                .setDurableOffset(core.offsetAt(core.durableIndex() + 1).orElse(committed))
-                .setReceivedOffset(core.nextOffset())
-                .setIdle(core.isQuiescent())
-                .setVoter(core.membership().isVoter(core.self()));
-        if (!replica.isBeingReplaced()) {
-            long bytes = 0;
-            for (SegmentInfo segment : replica.store().segments()) {
-                bytes += segment.bytes();
-            }
-            log.setBytes(bytes)
-                    .setLowWatermark(
-                            Math.max(replica.lowWatermark(), replica.store().firstOffset()));
-        }
-        load.addRates(log);
-        return log;
+        return node.reports().log(groupId).map(facts -> {
+            LogReport.Builder log = LogReport.newBuilder()
+                    .setGroupId(groupId)
+                    .setGeneration(facts.generation())
+                    .setLeaderId(facts.leaderId())
+                    .setLowWatermark(facts.lowWatermark())
+                    .setCommittedOffset(facts.committedOffset())
+                    .setDurableOffset(facts.durableOffset())
+                    .setReceivedOffset(facts.receivedOffset())
+                    .setIdle(facts.isIdle())
+                    .setVoter(facts.isVoter());
+            facts.bytes().ifPresent(log::setBytes);
+            load.addRates(log);
+            return log;
+        });
     }
 }

@@ -44,22 +44,19 @@ final class LogProbe {
             millis.ifPresent(report::setAppendTimeMs);
             addTimes(places, then);
         });
-        node.replicas()
-                .log(report.getGroupId())
-                .ifPresentOrElse(
-                        log -> log.findAppendTime(place.getValue(), onFound),
-                        () -> onFound.accept(OptionalLong.empty()));
+        node.reports().findAppendTime(report.getGroupId(), place.getValue(), onFound);
     }
 
     /** Answers with the newest committed generations of a log; with nothing if it cannot tell them. */
-    void generations(
-            PartitionLog log, ListGenerationsRequest request, Consumer<Optional<ListGenerationsResponse>> then) {
-        log.findGenerations(
-                request.getBeforeGeneration(),
-                request.getLimit(),
-                this::isLate,
-                loop,
-                found -> then.accept(found.map(LogProbe::responseOf)));
+    void generations(long groupId, ListGenerationsRequest request, Consumer<Optional<ListGenerationsResponse>> then) {
+        node.reports()
+                .findGenerations(
+                        groupId,
+                        request.getBeforeGeneration(),
+                        request.getLimit(),
+                        this::isLate,
+                        loop,
+                        found -> then.accept(found.map(LogProbe::responseOf)));
     }
 
     private static ListGenerationsResponse responseOf(PartitionLog.Generations found) {

@@ -16,8 +16,7 @@ import io.quorate.node.cluster.ask.ProtobufKind;
 import io.quorate.node.cluster.coordinator.GroupReports;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.group.ReplicaObserver.GroupGauge;
-import io.quorate.node.replication.partition.PartitionLog;
-import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.hosting.ReplicaFacts;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.log.NodeId;
 import io.quorate.v1.DescribeClusterResponse;
@@ -223,7 +222,7 @@ public final class Reporter {
                 });
             }
             Consumer<Long> add = groupId -> {
-                node.replicas()
+                node.reports()
                         .view(groupId)
                         .map(node.withLag())
                         .map(ViewCodec::toProto)
@@ -302,9 +301,9 @@ public final class Reporter {
         private void addPlaces(List<LogPlace> places, NodeReport.Builder report, Runnable next) {
             List<LogReport.Builder> logs = new ArrayList<>();
             List<Map.Entry<LogReport.Builder, Long>> unread = new ArrayList<>();
-            Consumer<LogPlace> measure = place -> node.replicas()
-                    .replica(place.getGroupId())
-                    .filter(Replica::isReadyLeader)
+            Consumer<LogPlace> measure = place -> node.reports()
+                    .facts(place.getGroupId())
+                    .filter(ReplicaFacts::isReadyLeader)
                     .flatMap(leader -> census.logOf(place.getGroupId()))
                     .ifPresent(log -> {
                         logs.add(log);
@@ -321,15 +320,12 @@ public final class Reporter {
         private void addGenerations(ListGenerationsRequest request, NodeReport.Builder report, Runnable next) {
             Result<TopicState.PartitionState> partition =
                     node.registry().findPartition(new TopicPartition(request.getTopic(), request.getPartition()));
-            Optional<PartitionLog> log = partition instanceof Result.Ok<TopicState.PartitionState> found
-                    ? node.replicas().log(found.value().groupId())
-                    : Optional.empty();
-            if (log.isEmpty()) {
+            if (!(partition instanceof Result.Ok<TopicState.PartitionState> found)) {
                 next.run();
                 return;
             }
             probe(
-                    (probe, done) -> probe.generations(log.get(), request, generations -> {
+                    (probe, done) -> probe.generations(found.value().groupId(), request, generations -> {
                         generations.ifPresent(report::setGenerations);
                         done.run();
                     }),

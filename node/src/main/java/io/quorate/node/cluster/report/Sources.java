@@ -11,6 +11,7 @@ import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.hosting.LocalReplicas;
+import io.quorate.node.replication.hosting.ReplicaReports;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
 import java.util.SortedMap;
@@ -44,9 +45,13 @@ public record Sources(
         return metadata.registry();
     }
 
+    public ReplicaReports reports() {
+        return replicas.reports();
+    }
+
     /** Rises with each change of the registry that this node applies. */
     public long registryIndex() {
-        return metadata.replica().appliedIndex();
+        return metadata.appliedIndex();
     }
 
     /** The nodes of the registry that this node does not hear, or does not trust. */

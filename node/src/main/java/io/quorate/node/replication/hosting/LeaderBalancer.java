@@ -6,6 +6,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.EventLoop;
@@ -337,7 +338,8 @@ public final class LeaderBalancer {
     }
 
     /** Starts a hand-over that an operator has asked for, without the pauses of a running node. */
-    public static Result<ClusterChange.Accepted> handOverNow(Replica replica, NodeId preferred) {
+    public static Result<ClusterChange.Accepted> handOverNow(PartitionReplica partition, NodeId preferred) {
+        Replica replica = partition.replica();
         ReplicaContext context = replica.context();
         RaftCore core = replica.core();
         if (core.role() != RaftCore.Role.LEADER || !replica.isRunning()) {
@@ -364,7 +366,7 @@ public final class LeaderBalancer {
     }
 
     /** Writers wait while the target catches up. Under load a healthy follower always lacks some of the tail. */
-    public static boolean isCloseBehind(RaftCore core, FollowerStatus follower) {
+    static boolean isCloseBehind(RaftCore core, FollowerStatus follower) {
         return follower.matchIndex() >= Math.min(core.commitIndex(), core.tailStart() - 1);
     }
 

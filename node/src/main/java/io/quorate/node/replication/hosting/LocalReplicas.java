@@ -3,9 +3,9 @@ package io.quorate.node.replication.hosting;
 
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StorageException;
-import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.InternalTopic;
+import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
@@ -13,7 +13,6 @@ import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.UnreadableLogException;
-import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
@@ -26,12 +25,12 @@ import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -85,6 +84,7 @@ public final class LocalReplicas {
     /** By group id. */
     private final Map<Long, ReplicaSlot> slots = new LinkedHashMap<>();
 
+    private final ReplicaReports reports;
     private final UnclaimedLogs unclaimed;
     private final HeldCampaigns campaigns;
 
@@ -105,6 +105,7 @@ public final class LocalReplicas {
         this.queues = new DirectoryQueues(filesExecutor);
         this.prng = prng;
         this.campaigns = new HeldCampaigns(directories, this::replica);
+        this.reports = new ReplicaReports(context, slots);
         this.unclaimed = new UnclaimedLogs(
                 context.self(),
                 context.loop(),
@@ -557,30 +558,24 @@ public final class LocalReplicas {
         return campaigns;
     }
 
-    /** Counts the replicas, including those that are not open yet. */
-    public int count() {
-        return slots.size();
-    }
-
-    /** The replica of a partition; empty unless it is open. */
-    public Optional<Replica> replica(long groupId) {
-        return hosted(groupId).map(HostedReplica::replica);
+    public ReplicaReports reports() {
+        return reports;
     }
 
     /** Empty unless the replica is open. */
-    public Optional<HostedReplica> hosted(long groupId) {
+    Optional<Replica> replica(long groupId) {
+        return hosted(groupId).map(HostedReplica::replica);
+    }
+
+    private Optional<HostedReplica> hosted(long groupId) {
         return Optional.ofNullable(slots.get(groupId)).flatMap(ReplicaSlot::replica);
     }
 
-    /** The log of a replica that runs. It answers with values, by callback. */
-    public Optional<PartitionLog> log(long groupId) {
-        return hosted(groupId).filter(found -> found.replica().isRunning()).map(HostedReplica::log);
-    }
-
-    /** Whether the registry wants a replica here whose tenure has ended, so that it has no log. */
-    public boolean isOver(long groupId) {
-        ReplicaSlot slot = slots.get(groupId);
-        return slot != null && slot.state instanceof HostingState.Over;
+    /** Delivers a message that this release cannot read. Returns false if the replica is not open. */
+    public boolean stepUnreadable(NodeId from, PeerMessage.Unreadable message) {
+        Optional<Replica> replica = replica(message.groupId());
+        replica.ifPresent(found -> found.stepUnreadable(from, message));
+        return replica.isPresent();
     }
 
     /** Delivers a repair message. Returns false if the replica is not open. */
@@ -600,13 +595,18 @@ public final class LocalReplicas {
         return isTaken;
     }
 
-    /** Like {@link #findHosted}, for a partition with records. */
+    /** See {@link Replica#acceptLoss}. */
+    public void acceptLoss(GroupName name, Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
+        findHosted(name).orRefuse(answer, hosted -> hosted.replica().acceptLoss(gone, answer));
+    }
+
+    /** Finds the way of clients' requests to a partition with records, or says why it is not open. */
     public Result<PartitionReplica> find(GroupName name) {
         return findHosted(name).map(hosted -> ((HostedPartition) hosted).partition());
     }
 
     /** Finds a replica that the registry places on this node. Refuses with the reason if it is not open. */
-    public Result<HostedReplica> findHosted(GroupName name) {
+    private Result<HostedReplica> findHosted(GroupName name) {
         if (stopped) {
             return new Result.Refused<>(PartitionRefusals.shuttingDown());
         }
@@ -627,22 +627,5 @@ public final class LocalReplicas {
                     .filter(Replica::isRunning)
                     .ifPresent(action);
         }
-    }
-
-    /** Describes the replicas in order of group id, including those that could not be opened. */
-    public List<ClusterView.GroupView> views() {
-        List<ClusterView.GroupView> views = new ArrayList<>();
-        slots.values().forEach(slot -> slot.view().ifPresent(views::add));
-        views.sort(Comparator.comparingLong(ClusterView.GroupView::groupId));
-        return views;
-    }
-
-    /** Describes one replica, as {@link #views} does. */
-    public Optional<ClusterView.GroupView> view(long groupId) {
-        return Optional.ofNullable(slots.get(groupId)).flatMap(ReplicaSlot::view);
-    }
-
-    public List<Long> groupIds() {
-        return new ArrayList<>(slots.keySet());
     }
 }

@@ -5,7 +5,8 @@
  * <p>Read {@link io.quorate.node.replication.hosting.LocalReplicas} and
  * {@link io.quorate.node.replication.hosting.HostingState} first, then
  * {@link io.quorate.node.replication.hosting.GroupDirectories} and
- * {@link io.quorate.node.replication.hosting.LeaderBalancer}.
+ * {@link io.quorate.node.replication.hosting.LeaderBalancer}. Other code learns about the replicas from
+ * {@link io.quorate.node.replication.hosting.ReplicaReports}.
  */
 @NullMarked
 package io.quorate.node.replication.hosting;

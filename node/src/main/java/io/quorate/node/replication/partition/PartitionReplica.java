@@ -8,7 +8,6 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.GenerationEnd;
-import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
@@ -38,7 +37,6 @@ import io.quorate.wire.InvalidBatchException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -78,7 +76,8 @@ public final class PartitionReplica implements ReplicaListener {
             Function<GroupLog, RaftCore> cores,
             TopicSettings settings) {
         this.name = name;
-        this.machine = new PartitionStateMachine(name, (entry, command) -> proposals().onResult(entry, command));
+        this.machine =
+                new PartitionStateMachine(name, (entry, command) -> proposals().onResult(entry, command));
         log.state().ifPresent(machine::restore);
         this.replica = new Replica(sharedContext, name, log, cores, machine, this);
         this.records = new PartitionLog(replica, machine);
@@ -271,18 +270,13 @@ public final class PartitionReplica implements ReplicaListener {
         }
     }
 
-    // ---- trims and losses
+    // ---- trims
 
     /** Permanently deletes the records below {@code offset}. Answers when the trim is committed and applied. */
     public void trim(long offset, Consumer<Result<Marks>> answer) {
         whyNotLeading()
                 .ifPresentOrElse(
                         refusal -> answer.accept(new Result.Refused<>(refusal)), () -> trimmer.trimTo(offset, answer));
-    }
-
-    /** See {@link Replica#acceptLoss}. */
-    public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        replica.acceptLoss(gone, answer);
     }
 
     // ---- reads

@@ -4,6 +4,7 @@ package io.quorate.node.cluster.events;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.replication.group.RaftFacts;
 import io.quorate.node.testing.TimedLoop;
 import io.quorate.raft.Envelope;
 import io.quorate.raft.Membership;
@@ -35,7 +36,7 @@ class FollowerLagTest {
         // No time passes, so no event is recorded.
         FollowerLag lag = new FollowerLag(new TimedLoop().clock(), null);
 
-        lag.look(1, leader);
+        lag.look(1, RaftFacts.of(leader));
 
         assertTrue(lag.lagsForMillis(1, ABSENT).isPresent());
         assertFalse(lag.lagsForMillis(1, PRESENT).isPresent());

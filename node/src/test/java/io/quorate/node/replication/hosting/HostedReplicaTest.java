@@ -74,8 +74,7 @@ class HostedReplicaTest {
             Features.NONE,
             new ReadTurns(1 << 20));
 
-    private final LocalReplicas replicas =
-            new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1));
+    private final LocalReplicas replicas = new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1));
 
     private void settle() {
         loop.runAll();
@@ -107,7 +106,7 @@ class HostedReplicaTest {
     }
 
     private List<Long> shownAsFailed() {
-        return replicas.views().stream()
+        return replicas.reports().views().stream()
                 .filter(view -> view.role() == ClusterView.ReplicaRole.FAILED)
                 .map(ClusterView.GroupView::groupId)
                 .toList();

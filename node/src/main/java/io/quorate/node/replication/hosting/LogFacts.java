@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.hosting;
+
+import io.quorate.logstore.LogStore;
+import io.quorate.logstore.SegmentInfo;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.raft.RaftCore;
+import io.quorate.raft.log.NodeId;
+import java.util.OptionalLong;
+
+/**
+ * The extent of a running replica's log, at one moment. The offsets are those after the last record.
+ *
+ * @param leaderId the leader's node; 0 if the replica knows none
+ * @param bytes the size on the disk; empty while the log is being replaced
+ */
+public record LogFacts(
+        long generation,
+        int leaderId,
+        long lowWatermark,
+        long committedOffset,
+        long durableOffset,
+        long receivedOffset,
+        boolean isIdle,
+        boolean isVoter,
+        OptionalLong bytes) {
+    static LogFacts of(HostedReplica hosted) {
+        Replica replica = hosted.replica();
+        RaftCore core = replica.core();
+        // After a start, the entries that are not applied yet are only on the disk.
+        long committed = core.offsetAt(core.commitIndex() + 1)
+                .orElseGet(() -> hosted.view().highWatermark());
+        boolean isReadable = !replica.isBeingReplaced();
+        return new LogFacts(
+                core.term(),
+                core.leader().map(MemberId::node).map(NodeId::value).orElse(0),
+                Math.max(replica.lowWatermark(), isReadable ? replica.store().firstOffset() : 0),
+                committed,
+                core.offsetAt(core.durableIndex() + 1).orElse(committed),
+                core.nextOffset(),
+                core.isQuiescent(),
+                core.membership().isVoter(core.self()),
+                isReadable ? OptionalLong.of(bytesOf(replica.store())) : OptionalLong.empty());
+    }
+
+    private static long bytesOf(LogStore store) {
+        long bytes = 0;
+        for (SegmentInfo segment : store.segments()) {
+            bytes += segment.bytes();
+        }
+        return bytes;
+    }
+}

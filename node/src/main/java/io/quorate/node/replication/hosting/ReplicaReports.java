@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.hosting;
+
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.replication.group.RaftFacts;
+import io.quorate.node.replication.partition.PartitionLog;
+import io.quorate.node.replication.replica.ReadBarrier;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.seam.GuardedLoop;
+import io.quorate.raft.RaftCore;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Tells other code about the replicas of partitions on this node. Every answer is an immutable value. One that needs the
+ * disk or a leader comes by callback. Event loop only.
+ */
+public final class ReplicaReports {
+    private final ReplicaContext context;
+
+    /** By group id; {@link LocalReplicas} changes it. */
+    private final Map<Long, ReplicaSlot> slots;
+
+    ReplicaReports(ReplicaContext context, Map<Long, ReplicaSlot> slots) {
+        this.context = context;
+        this.slots = slots;
+    }
+
+    /** Counts the replicas, including those that are not open yet. */
+    public int count() {
+        return slots.size();
+    }
+
+    public List<Long> groupIds() {
+        return new ArrayList<>(slots.keySet());
+    }
+
+    /** Describes the replicas in order of group id, including those that could not be opened. */
+    public List<ClusterView.GroupView> views() {
+        List<ClusterView.GroupView> views = new ArrayList<>();
+        slots.values().forEach(slot -> slot.view().ifPresent(views::add));
+        views.sort(Comparator.comparingLong(ClusterView.GroupView::groupId));
+        return views;
+    }
+
+    /** Describes one replica, as {@link #views} does. */
+    public Optional<ClusterView.GroupView> view(long groupId) {
+        return Optional.ofNullable(slots.get(groupId)).flatMap(ReplicaSlot::view);
+    }
+
+    /** Whether the registry wants a replica here whose tenure has ended, so that it has no log. */
+    public boolean isOver(long groupId) {
+        ReplicaSlot slot = slots.get(groupId);
+        return slot != null && slot.state instanceof HostingState.Over;
+    }
+
+    /** Empty unless the replica runs. */
+    public Optional<ReplicaFacts> facts(long groupId) {
+        return open(groupId).map(HostedReplica::replica).flatMap(ReplicaFacts::of);
+    }
+
+    /** Empty unless the replica runs. */
+    public Optional<LogFacts> log(long groupId) {
+        return running(groupId).map(LogFacts::of);
+    }
+
+    /** See {@link RaftCore#offsetAt}. Empty unless the replica is open. */
+    public OptionalLong offsetAt(long groupId, long index) {
+        return open(groupId)
+                .map(hosted -> hosted.replica().core().offsetAt(index))
+                .orElse(OptionalLong.empty());
+    }
+
+    /**
+     * Visits the leaders that have been awake since the last call, also that of the registry.
+     *
+     * @param visitor gets the group id, and returns whether to visit the leader again although it is idle
+     */
+    public void visitActiveLeaders(BiPredicate<Long, RaftFacts> visitor) {
+        context.turns()
+                .ticked()
+                .visitActive(replica -> replica.core().role() == RaftCore.Role.LEADER
+                        && visitor.test(replica.name().groupId(), RaftFacts.of(replica.core())));
+    }
+
+    /** See {@link Replica#awaitLinearizable}. A replica that does not run or knows no leader is unsafe at once. */
+    public void awaitLinearizable(long groupId, ReadBarrier.Reader reader) {
+        running(groupId)
+                .map(HostedReplica::replica)
+                .filter(replica -> replica.core().leader().isPresent())
+                .ifPresentOrElse(replica -> replica.awaitLinearizable(reader), reader::onUnsafe);
+    }
+
+    /** See {@link PartitionLog#findAppendTime}. */
+    public void findAppendTime(long groupId, long offset, Consumer<OptionalLong> answer) {
+        running(groupId)
+                .ifPresentOrElse(
+                        hosted -> hosted.log().findAppendTime(offset, answer),
+                        () -> answer.accept(OptionalLong.empty()));
+    }
+
+    /** See {@link PartitionLog#findGenerations}. */
+    public void findGenerations(
+            long groupId,
+            long before,
+            int limit,
+            BooleanSupplier isLate,
+            GuardedLoop loop,
+            Consumer<Optional<PartitionLog.Generations>> answer) {
+        running(groupId)
+                .ifPresentOrElse(
+                        hosted -> hosted.log().findGenerations(before, limit, isLate, loop, answer),
+                        () -> answer.accept(Optional.empty()));
+    }
+
+    private Optional<HostedReplica> open(long groupId) {
+        return Optional.ofNullable(slots.get(groupId)).flatMap(ReplicaSlot::replica);
+    }
+
+    private Optional<HostedReplica> running(long groupId) {
+        return open(groupId).filter(hosted -> hosted.replica().isRunning());
+    }
+}
