@@ -5,7 +5,6 @@ import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.NodeRuntime.Seams;
 import io.quorate.node.NodeTimers.Job;
-import io.quorate.node.api.Budget;
 import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.NodeApi;
@@ -36,8 +35,6 @@ import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.disk.JournalUpkeep;
-import io.quorate.node.replication.disk.ReadTurns;
-import io.quorate.node.replication.disk.UnflushedBudget;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
@@ -46,15 +43,11 @@ import io.quorate.node.replication.hosting.ContradictedLogs;
 import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.node.replication.hosting.LeaderBalancer;
 import io.quorate.node.replication.hosting.LocalReplicas;
-import io.quorate.node.replication.repair.NodeRepairs;
-import io.quorate.node.replication.repair.ScrubPace;
+import io.quorate.node.replication.hosting.ReplicaHost;
 import io.quorate.node.replication.repair.Scrubber;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
-import io.quorate.node.replication.replica.SnapshotBudget;
-import io.quorate.node.replication.replica.TailBudget;
 import io.quorate.node.replication.replica.TickedReplicas;
-import io.quorate.node.replication.replica.TurnScheduler;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.seam.Life;
 import io.quorate.node.seam.PeerMessage;
@@ -210,23 +203,18 @@ final class AdmittedNode {
                 new MissingEntries(loop, this::nameOf, onEntriesMissing), new GivenUpEntries(loop, this::copyAnew));
         ReplicaObserver observer = new BothObservers(seams.observer(), new BothObservers(journal.observer(), guards));
 
-        TurnScheduler turns = new TurnScheduler(loop, seams.flushExecutor());
-        ticked = turns.ticked();
         DiskSpace space =
                 new DiskSpace(self, loop, background, seams.disk(), directory.root(), settings.disk(), observer);
-        disk = turns.watchDisk(self, settings.disk(), settings.tickMillis(), space, observer);
         gossip = new Gossip(
                 loop,
                 seams.transport(),
                 contacts::others,
                 contacts::myself,
                 space::isFull,
-                disk::isSlow,
+                this::isDiskSlow,
                 time::reading,
                 feature -> registry().features().isOn(feature));
         renewal = new StampRenewal(loop.clock(), timers, () -> stamps.renew(gossip::tellState));
-        liveness = new PeerLiveness(
-                contacts.others(), settings.raft().electionTimeoutTicks(), gossip::tellAlive, ticked::silent);
         ClusterLeaderLocator locator = new ClusterLeaderLocator(
                 self,
                 peers,
@@ -236,27 +224,26 @@ final class AdmittedNode {
                 groupId -> registry().partition(groupId));
         space.start(this::onSpaceLevel);
 
-        ScrubPace scrubs = new ScrubPace(loop.clock(), settings.scrub());
-        ReplicaContext context = new ReplicaContext(
-                self,
-                loop,
+        ReplicaHost host = new ReplicaHost(
+                hostSettings(),
+                new ReplicaHost.Threads(
+                        loop, seams.flushExecutor(), seams.readExecutor(), background, seams.filesExecutor()),
                 time,
-                settings.raft(),
-                turns,
-                disk,
                 seams.transport(),
-                seams.readExecutor(),
-                background,
+                seams.prng().split(),
+                space,
+                directories,
                 locator,
-                new Budget(settings.maxInflightBytes()),
-                new TailBudget(settings.maxTailBytes()),
-                new UnflushedBudget(loop, settings.maxInflightBytes()),
-                new SnapshotBudget(),
-                new NodeRepairs(scrubs),
-                observer,
                 feature -> registry().features().isOn(feature),
-                new ReadTurns(settings.maxTopicBatchBytes()));
-        replicas = new LocalReplicas(context, directories, seams.filesExecutor(), seams.prng().split());
+                observer,
+                () -> metadata().replica());
+        ReplicaContext context = host.context();
+        ticked = context.turns().ticked();
+        disk = context.disk();
+        replicas = host.replicas();
+        scrubber = host.scrubber();
+        liveness = new PeerLiveness(
+                contacts.others(), settings.raft().electionTimeoutTicks(), gossip::tellAlive, ticked::silent);
         follower = new RegistryFollower(
                 settings,
                 this::metadata,
@@ -291,18 +278,11 @@ final class AdmittedNode {
         missingLogs = new MissingLogs(life, replicas.reports(), warnings);
         replicas.campaigns().holdBelow(life.get().groupId());
         firstLeaders = new FirstLeaders(self, replicas.campaigns(), this::registry, questions, peers);
-        balancer = new LeaderBalancer(
-                self,
-                loop,
-                disk,
-                settings.raft().electionTimeoutTicks(),
-                all::members,
+        balancer = host.newBalancer(
                 () -> gossip.changes() + metadata.appliedIndex(),
                 node -> registry().maintenance().isDrained(node.value()));
         ticks = new NodeTicks(
                 loop, settings.tickMillis(), time, disk, ticked, balancer, liveness, peers::isUp, gossip::tellState);
-        scrubber =
-                new Scrubber(loop, background, disk, turns.flushes(), observer, scrubs, all::running, settings.scrub());
         ClusterDescription description = new ClusterDescription(
                 settings,
                 metadata,
@@ -343,6 +323,22 @@ final class AdmittedNode {
                 groups::coordinators,
                 balancer::isLeaving,
                 this::isWithdrawn);
+    }
+
+    private ReplicaHost.Settings hostSettings() {
+        return new ReplicaHost.Settings(
+                settings.nodeId(),
+                settings.raft(),
+                settings.tickMillis(),
+                settings.disk(),
+                settings.scrub(),
+                settings.maxInflightBytes(),
+                settings.maxTailBytes(),
+                settings.maxTopicBatchBytes());
+    }
+
+    private boolean isDiskSlow() {
+        return disk.isSlow();
     }
 
     private MetadataService openRegistry(

@@ -3,14 +3,9 @@ package io.quorate.node;
 
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.replication.group.GroupName;
-import io.quorate.node.replication.hosting.LeaderBalancer;
 import io.quorate.node.replication.hosting.LocalReplicas;
-import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
 
 /** All replicas of a node: the registry's and the partitions'. Event loop only. */
 final class AllReplicas {
@@ -58,23 +53,6 @@ final class AllReplicas {
     void housekeep() {
         metadata.housekeep();
         partitions.housekeep();
-    }
-
-    List<Replica> running() {
-        List<Replica> running = new ArrayList<>();
-        if (metadata.replica().isRunning()) {
-            running.add(metadata.replica());
-        }
-        partitions.forEachRunning(running::add);
-        return running;
-    }
-
-    /** Lists the replicas for the {@link LeaderBalancer}. The registry has no preferred leader. */
-    List<LeaderBalancer.Member> members() {
-        List<LeaderBalancer.Member> members = new ArrayList<>();
-        members.add(new LeaderBalancer.Member(metadata.replica(), Optional.empty()));
-        members.addAll(partitions.members());
-        return members;
     }
 
     /** Closes all logs, then runs {@code onStopped}. */

@@ -64,7 +64,7 @@ public final class LeaderBalancer {
      *
      * @param preferred the node of the group's preferred leader; empty if there is no preference
      */
-    public record Member(Replica replica, Optional<NodeId> preferred) {
+    record Member(Replica replica, Optional<NodeId> preferred) {
         boolean leads() {
             return replica.isRunning()
                     && replica.core().role() == RaftCore.Role.LEADER
@@ -110,7 +110,7 @@ public final class LeaderBalancer {
      * @param members the current members on this node
      * @param changes a counter that rises whenever a leadership of this node or a preference may have changed
      */
-    public LeaderBalancer(
+    LeaderBalancer(
             NodeId self,
             GuardedLoop loop,
             DiskWatch disk,

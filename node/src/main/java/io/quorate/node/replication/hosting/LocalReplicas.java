@@ -486,7 +486,7 @@ public final class LocalReplicas {
     }
 
     /** The open replicas with their preferred leaders. */
-    public List<LeaderBalancer.Member> members() {
+    List<LeaderBalancer.Member> members() {
         List<LeaderBalancer.Member> members = new ArrayList<>(slots.size());
         for (ReplicaSlot slot : slots.values()) {
             slot.replica()
@@ -617,15 +617,5 @@ public final class LocalReplicas {
         return slot.replica().isPresent()
                 ? new Result.Ok<>(slot.replica().get())
                 : new Result.Refused<>(PartitionRefusals.replicaFailed(name, slot.failure()));
-    }
-
-    /** Visits the running replicas. */
-    public void forEachRunning(Consumer<Replica> action) {
-        for (ReplicaSlot slot : slots.values()) {
-            slot.replica()
-                    .map(HostedReplica::replica)
-                    .filter(Replica::isRunning)
-                    .ifPresent(action);
-        }
     }
 }

@@ -2,7 +2,8 @@
 /**
  * Which replicas are on this node, and which of them should lead?
  *
- * <p>Read {@link io.quorate.node.replication.hosting.LocalReplicas} and
+ * <p>Read {@link io.quorate.node.replication.hosting.ReplicaHost},
+ * {@link io.quorate.node.replication.hosting.LocalReplicas} and
  * {@link io.quorate.node.replication.hosting.HostingState} first, then
  * {@link io.quorate.node.replication.hosting.GroupDirectories} and
  * {@link io.quorate.node.replication.hosting.LeaderBalancer}. Other code learns about the replicas from
