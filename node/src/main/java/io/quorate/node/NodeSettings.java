@@ -107,37 +107,6 @@ public record NodeSettings(
                 DEFAULT_REPLACE_VOTER_AFTER_MILLIS);
     }
 
-    /** Creates settings for a founder, with the defaults for tails, events and scrubbing. */
-    public NodeSettings(
-            String clusterId,
-            NodeId nodeId,
-            SortedMap<NodeId, String> peerAddresses,
-            String clientAddress,
-            int tickMillis,
-            RaftConfig raft,
-            LogStoreConfig logStore,
-            DiskLimits disk,
-            int housekeepingMillis,
-            int maxBatchBytes,
-            long maxInflightBytes) {
-        this(
-                clusterId,
-                nodeId,
-                peerAddresses,
-                clientAddress,
-                tickMillis,
-                raft,
-                logStore,
-                disk,
-                housekeepingMillis,
-                maxBatchBytes,
-                maxInflightBytes,
-                DEFAULT_MAX_TAIL_BYTES,
-                DEFAULT_MAX_EVENT_BYTES,
-                ScrubSettings.DEFAULT,
-                false);
-    }
-
     /**
      * Returns the highest batch limit that a topic may have. With the default limit, a topic may ask for the full 4
      * MiB; its readers must be set up for that. A limit that an operator has chosen applies to every topic.

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.replication.disk.DiskLimits;
+import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.raft.RaftConfig;
 import io.quorate.raft.log.NodeId;
 import java.io.IOException;
@@ -77,7 +78,11 @@ class NodeConfigLoaderTest {
                         new DiskLimits(40, 1L << 30, 256L << 20, 1_000),
                         5_000,
                         NodeSettings.DEFAULT_MAX_BATCH_BYTES,
-                        64L << 20),
+                        64L << 20,
+                        NodeSettings.DEFAULT_MAX_TAIL_BYTES,
+                        NodeSettings.DEFAULT_MAX_EVENT_BYTES,
+                        ScrubSettings.DEFAULT,
+                        false),
                 settings);
     }
 

@@ -10,6 +10,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.replication.disk.DiskLimits;
+import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.node.testing.Await;
 import io.quorate.node.testing.FreePorts;
 import io.quorate.raft.RaftConfig;
@@ -100,7 +101,11 @@ final class ServerCluster implements AutoCloseable {
                         new DiskLimits(1_000, 0, 0, 1_000),
                         1_000,
                         maxBatchBytes,
-                        64 << 20),
+                        64 << 20,
+                        NodeSettings.DEFAULT_MAX_TAIL_BYTES,
+                        NodeSettings.DEFAULT_MAX_EVENT_BYTES,
+                        ScrubSettings.DEFAULT,
+                        false),
                 dataDirectory,
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 new InetSocketAddress(host, peerPort),

@@ -282,11 +282,6 @@ public final class GrpcTransport implements Transport {
         return malformedFrames + reader.malformed();
     }
 
-    /** Counts the messages whose kind or entry type this release does not know. */
-    public long unknownMessages() {
-        return reader.unknown();
-    }
-
     PeerReader reader() {
         return reader;
     }

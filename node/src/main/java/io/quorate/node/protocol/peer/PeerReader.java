@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decodes the messages that peers send after their hello. It skips invalid and unknown messages instead of ending the
- * stream, because one stream serves all groups. It counts them, and limits its log lines so that a faulty peer cannot
- * fill the disk. Event loop only.
+ * stream, because one stream serves all groups. It counts the invalid ones, and limits its log lines so that a
+ * faulty peer cannot fill the disk. Event loop only.
  */
 final class PeerReader {
     private static final Logger LOG = LoggerFactory.getLogger(PeerReader.class);
@@ -30,16 +30,10 @@ final class PeerReader {
     private final Clock clock;
     private final TreeSet<Integer> unknownKinds = new TreeSet<>();
     private final TreeMap<NodeId, Long> lastComplaintNanos = new TreeMap<>();
-    private long unknown;
     private long malformed;
 
     PeerReader(Clock clock) {
         this.clock = clock;
-    }
-
-    /** Counts the messages whose kind or entry type this release does not know. */
-    long unknown() {
-        return unknown;
     }
 
     /** Counts the invalid messages. */
@@ -59,7 +53,6 @@ final class PeerReader {
         try {
             return Optional.of(RepairCodec.isRepair(message) ? RepairCodec.decode(message) : PeerCodec.decode(message));
         } catch (UnknownEntryException entry) {
-            unknown++;
             return Optional.of(new PeerMessage.Unreadable(
                     message.getGroupId(), message.getToStay(), from + " sends " + entry.getMessage()));
         } catch (MalformedMessageException wrong) {
@@ -87,7 +80,6 @@ final class PeerReader {
     }
 
     private void skipUnknown(NodeId from, GroupMessage message) {
-        unknown++;
         for (int kind : message.getUnknownFields().asMap().keySet()) {
             if (unknownKinds.size() < MAX_UNKNOWN_KINDS && unknownKinds.add(kind)) {
                 LOG.info(

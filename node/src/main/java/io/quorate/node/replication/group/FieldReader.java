@@ -80,13 +80,6 @@ public final class FieldReader {
         }
     }
 
-    public void expectVersion(int known) {
-        long version = number();
-        if (version != known) {
-            throw unreadable("version " + version);
-        }
-    }
-
     public void expectEnd() {
         if (in.hasRemaining()) {
             throw unreadable(in.remaining() + " bytes after its end");
