@@ -4,7 +4,6 @@ package io.quorate.architecture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -17,10 +16,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** Compares the pages for engineers with the sources, so that a renamed class or package is renamed there, too. */
+/** Compares the pages for engineers with the sources, so that a renamed class is renamed there, too. */
 @DisplayName("The pages for engineers")
 class NamedCodeTest {
     private static final Path ROOT = Path.of("..");
@@ -38,33 +36,6 @@ class NamedCodeTest {
 
     private static final Pattern DECLARED =
             Pattern.compile("\\b(?:class|record|enum|interface|message|service|rpc)\\s+([A-Z]\\w*)");
-
-    /** A row of the table of packages. */
-    private static final Pattern PACKAGE = Pattern.compile("(?m)^\\| `(io\\.quorate\\.[a-z.]+)` \\|");
-
-    /** The command and the simulator have too many to list. */
-    private static final List<String> MODULES = List.of("proto", "raft", "log-store", "client", "node", "kafka");
-
-    @Test
-    @DisplayName("list every package in docs/internals/architecture.md, and no other")
-    void packages() throws IOException {
-        Set<String> listed = PACKAGE.matcher(Files.readString(ROOT.resolve("docs/internals/architecture.md")))
-                .results()
-                .map(row -> row.group(1))
-                .collect(Collectors.toCollection(TreeSet::new));
-
-        Set<String> packages = new TreeSet<>();
-        for (String module : MODULES) {
-            Path sources = ROOT.resolve(module).resolve("src/main/java");
-            try (Stream<Path> files = Files.walk(sources)) {
-                files.filter(file -> file.toString().endsWith(".java"))
-                        .map(file -> sources.relativize(file.getParent()).toString())
-                        .forEach(directory -> packages.add(directory.replace(File.separatorChar, '.')));
-            }
-        }
-
-        assertEquals(String.join("\n", packages), String.join("\n", listed));
-    }
 
     @TestFactory
     @DisplayName("name only types that exist:")

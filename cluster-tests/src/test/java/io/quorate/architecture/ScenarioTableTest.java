@@ -22,7 +22,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Checks the table of scenarios in {@code docs/internals/testing.md}: its tests exist and carry the scenario's number.
+ * Checks the table of scenarios in {@code scenarios.md}: its tests exist and carry the scenario's number.
  */
 @DisplayName("Scenarios of failures")
 class ScenarioTableTest {
@@ -34,7 +34,7 @@ class ScenarioTableTest {
     @DisplayName("RF-00 to RF-40 each have a row, whose tests exist and of which one has the number in its name")
     Stream<DynamicTest> rows() throws IOException {
         Map<String, List<Path>> files = filesByName();
-        List<String> lines = Files.readAllLines(ROOT.resolve(Path.of("docs", "internals", "testing.md")));
+        List<String> lines = Files.readAllLines(Path.of("src/test/resources/scenarios.md"));
         return IntStream.rangeClosed(0, LAST)
                 .mapToObj(number -> String.format(Locale.ROOT, "RF-%02d", number))
                 .map(scenario -> DynamicTest.dynamicTest(scenario, () -> check(scenario, lines, files)));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills a third of a cluster of processes while each partition has a writer. See docs/internals/testing.md. */
+/** Kills a third of a cluster of processes while each partition has a writer. */
 @DisplayName("A large cluster in three zones")
 @EnabledIfSystemProperty(
         named = "zone.loss.nodes",

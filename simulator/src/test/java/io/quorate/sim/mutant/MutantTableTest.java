@@ -3,9 +3,6 @@ package io.quorate.sim.mutant;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -16,15 +13,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * Checks the table of mutants in {@code docs/internals/testing.md}. Every build compares its rows with the mutants.
- * Hunting all mutants takes long, so it runs only on request:
+ * Hunts all mutants. That takes long, so it runs only on request. Two bugs have no mutant, because random runs hardly
+ * ever meet them: {@code LeaderTest} has a leader that sends entries from its disk which have left its log, and
+ * {@code ConditionalAppendTest} one that reports a conflict before a majority has confirmed it.
  *
  * <pre>
  *   -Dmutants=all                 or a list of ids, separated by commas
@@ -35,8 +31,6 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  */
 @DisplayName("The table of mutants")
 class MutantTableTest {
-    private static final Path PAGE = Path.of("..", "docs", "internals", "testing.md");
-    private static final Pattern ROW = Pattern.compile("\\| [MEC]\\d+ .*");
     private static final int HUNTS = Integer.getInteger("mutants.hunts", 5);
     private static final int SEEDS = Integer.getInteger("mutants.seeds", 300);
     private static final int CONTROL_SEEDS = Integer.getInteger("mutants.control-seeds", 100);
@@ -47,26 +41,6 @@ class MutantTableTest {
     private final Map<Harness, Integer> worst = new ConcurrentHashMap<>();
 
     private final Queue<String> flaws = new ConcurrentLinkedQueue<>();
-
-    @Test
-    @DisplayName("has one row for each mutant, with the invariants that can find it")
-    void rows() throws IOException {
-        List<String> rows = Files.readAllLines(PAGE).stream()
-                .filter(line -> ROW.matcher(line).matches())
-                .toList();
-
-        assertEquals(
-                Mutant.all().stream().map(MutantTableTest::documented).collect(Collectors.joining("\n")),
-                String.join("\n", rows));
-    }
-
-    private static String documented(Mutant mutant) {
-        String harness = mutant.by() + (mutant.plot().isEmpty() ? "" : ", `" + mutant.plot() + "`");
-        String found = mutant.isControl()
-                ? "nothing may fire"
-                : mutant.breaks().stream().map(name -> "`" + name + "`").collect(Collectors.joining(", "));
-        return "| " + mutant.id() + " | " + mutant.title() + " | " + harness + " | " + found + " |";
-    }
 
     @Test
     @EnabledIfSystemProperty(named = "mutants", matches = ".+", disabledReason = "takes long; -Dmutants=all runs it")
