@@ -483,6 +483,9 @@ describe('without a majority', () => {
     await heading(page, 'Findings').waitFor();
     await see(page, `No report from nodes ${[1, 2, 3].filter(id => id !== survivor).join(' and ')}`);
     await assertAccessible(page);
+
+    await follow(page, 'More in the manual');
+    await page.locator('h3:target').waitFor();
   });
 
   inBrowser('a partition shows that it has no leader, and which replicas are silent', async page => {

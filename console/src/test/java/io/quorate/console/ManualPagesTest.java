@@ -22,7 +22,7 @@ class ManualPagesTest {
     private static final Pattern LINK = Pattern.compile("href=\"([^\":#]*)(?:#([^\"]*))?\"");
 
     private static String render(String markdown) {
-        return ManualPages.render(Path.of("docs/guides/page.md"), "# A page\n\n" + markdown, "1.2.3");
+        return ManualPages.render(Path.of("docs/guides/tls.md"), "# A page\n\n" + markdown, "1.2.3");
     }
 
     @Test
