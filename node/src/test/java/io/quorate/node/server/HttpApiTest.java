@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.config.NodeConfigLoader;
 import io.quorate.node.feature.Feature;
-import io.quorate.node.replication.partition.ProducerTable;
 import io.quorate.node.server.HttpUser.Answer;
 import io.quorate.node.testing.Await;
 import io.quorate.node.testing.FreePorts;
@@ -29,7 +28,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -285,29 +283,6 @@ class HttpApiTest {
 
         assertTrue(first.matches("(?s).*\nid: (\\d+:1)\ndata: [^\n]+\n\nid:\\1@[1-9]\\d*\n\nevent: end.*"), first);
         assertTrue(second.matches("(?s).*\nid: (\\d+:2)\ndata: [^\n]+\n\nid:\\1@[1-9]\\d*\n\nevent: end.*"), second);
-    }
-
-    @Test
-    @DisplayName("remembers a producer and its epoch after more idempotency keys than a partition remembers")
-    void keysBesideProducers() throws Exception {
-        String records = create("both") + "/records";
-        awaitHighestLevel();
-        http.post(records, "{'records':[{}],'producerId':5,'producerEpoch':2}");
-        ExecutorService clients = Executors.newFixedThreadPool(32);
-        List<Callable<Answer>> appends = IntStream.range(0, ProducerTable.MAX_PRODUCERS)
-                .<Callable<Answer>>mapToObj(key -> () -> http.post(records, "{'records':[{}]}", KEY, "key-" + key))
-                .toList();
-        for (Future<Answer> answer : clients.invokeAll(appends)) {
-            assertEquals("false", answer.get().at("duplicate"));
-        }
-        clients.shutdown();
-
-        assertEquals(
-                "409 PRODUCER_FENCED",
-                http.post(records, "{'records':[{}],'producerId':5,'producerEpoch':1}")
-                        .refusal());
-        assertEquals(
-                "true", http.post(records, "{'records':[{}]}", KEY, "key-0").at("duplicate"));
     }
 
     /** A new cluster enables its features just after its first election. */

@@ -17,6 +17,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.feature.Features;
 import io.quorate.node.protocol.http.console.ConsoleFiles;
 import io.quorate.node.protocol.http.console.ConsoleLogin;
 import io.quorate.node.protocol.http.exchange.Backend;
@@ -60,6 +61,8 @@ final class ScriptedNode implements Backend, AutoCloseable {
     private final List<Socket> sockets = new ArrayList<>();
     private final HttpServer server;
     private final int port;
+
+    volatile Features features = feature -> false;
 
     /** Allows 8 connections, bodies of 100,000 bytes, and little more memory than one such body takes. */
     ScriptedNode(Duration clientWait, Duration leaderWait, Duration silence) throws IOException {
@@ -204,6 +207,11 @@ final class ScriptedNode implements Backend, AutoCloseable {
                 calls.add(this);
             }
         }
+    }
+
+    @Override
+    public Features features() {
+        return features;
     }
 
     @Override

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.http;
+
+import static io.quorate.node.protocol.http.ScriptedNode.PARTITION;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.v1.AppendRequest;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@DisplayName("An append with an idempotency key")
+class KeyedAppendTest {
+    @ParameterizedTest
+    @CsvSource({"false, 0", "true, 2000000003"})
+    @DisplayName("is marked by its sequence only if all nodes keep keys apart, and has the same producer id anyway")
+    void marked(boolean featureIsOn, long sequence) throws Exception {
+        try (ScriptedNode node = new ScriptedNode()) {
+            node.features = feature -> featureIsOn;
+            String body = "{\"records\":[{}]}";
+
+            node.send(
+                            "POST " + PARTITION + "/records",
+                            "Content-Type: application/json",
+                            "Content-Length: " + body.length(),
+                            "Idempotency-Key: abc")
+                    .getOutputStream()
+                    .write(body.getBytes(UTF_8));
+
+            AppendRequest append = (AppendRequest) node.nextCall().request;
+            assertEquals(sequence, append.getRecords().getBaseSequence());
+            assertEquals(0x3a7816bf8f01cfeaL, append.getRecords().getProducerId());
+        }
+    }
+}
