@@ -357,6 +357,39 @@ class ArchitectureTest {
     }
 
     @TestFactory
+    @DisplayName("records leave a partition by one way:")
+    Stream<DynamicTest> oneWayOut() {
+        return Stream.of(
+                rule(
+                        "the API, the door and the clients' protocols know batches, but no entries of Raft",
+                        noClasses()
+                                .that()
+                                .resideInAnyPackage(
+                                        "io.quorate.node.api..",
+                                        "io.quorate.node.door..",
+                                        "io.quorate.node.protocol.rpc..",
+                                        "io.quorate.node.protocol.http..",
+                                        KAFKA)
+                                .should()
+                                .dependOnClassesThat()
+                                .haveFullyQualifiedName("io.quorate.raft.log.LogEntry")),
+                rule(
+                        "only PartitionLog reads a partition's entries, from memory or from the disk",
+                        noClasses()
+                                .that()
+                                .resideInAnyPackage(
+                                        "io.quorate.node.replication.partition..", "io.quorate.node.cluster.report..")
+                                .and()
+                                .doNotHaveSimpleName("PartitionLog")
+                                .should()
+                                .accessTargetWhere(describe(
+                                        "reads entries",
+                                        access -> Set.of("RaftCore.tailEntry", "LogStore.read", "LogAccess.offload")
+                                                .contains(access.getTargetOwner().getSimpleName() + "."
+                                                        + access.getName())))));
+    }
+
+    @TestFactory
     @DisplayName("only its owner names an internal topic; all other code asks the table:")
     Stream<DynamicTest> internalTopics() {
         return Stream.of(

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
+import io.quorate.node.api.Slice;
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.AppendTrace;
@@ -148,8 +149,8 @@ final class ObservedRequests {
         }
 
         @Override
-        public void onBegin(long startOffset, long endOffset) {
-            sink.onBegin(startOffset, endOffset);
+        public void onBegin(long startOffset) {
+            sink.onBegin(startOffset);
         }
 
         @Override
@@ -173,13 +174,9 @@ final class ObservedRequests {
         }
 
         @Override
-        public void onEntries(List<LogEntry> entries, Marks marks) {
-            long sizeBytes = 0;
-            for (LogEntry entry : entries) {
-                sizeBytes += entry.payload().size();
-            }
-            observer.onReadAnswered(groupId, entries.size(), sizeBytes);
-            sink.onEntries(entries, marks);
+        public void onSlice(Slice slice) {
+            observer.onReadAnswered(groupId, slice.batches().size(), slice.payloadBytes());
+            sink.onSlice(slice);
         }
 
         @Override

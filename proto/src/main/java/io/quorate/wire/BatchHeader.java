@@ -73,6 +73,11 @@ public record BatchHeader(
      * @throws IndexOutOfBoundsException if the range is not within the array
      */
     public static BatchHeader verify(byte[] array, int offset, int size) throws InvalidBatchException {
+        return verify(array, offset, size, 0);
+    }
+
+    /** @param holes how many offsets within the batch have no record; only version 2 can have any */
+    static BatchHeader verify(byte[] array, int offset, int size, int holes) throws InvalidBatchException {
         if (offset < 0 || size < 0 || size > array.length - offset) {
             throw new IndexOutOfBoundsException(
                     "range " + offset + "+" + size + " in an array of " + array.length + " bytes");
@@ -97,7 +102,10 @@ public record BatchHeader(
             throw new InvalidBatchException(
                     "batch has attributes or reserved bytes that version " + version + " does not know");
         }
-        return version == VERSION ? Version1Header.verify(batch) : Version2Header.verify(batch);
+        if (version == VERSION && holes != 0) {
+            throw new InvalidBatchException("a batch of version 1 cannot leave out offsets");
+        }
+        return version == VERSION ? Version1Header.verify(batch) : Version2Header.verify(batch, holes);
     }
 
     /**

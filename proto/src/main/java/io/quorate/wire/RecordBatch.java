@@ -12,7 +12,7 @@ import java.util.Objects;
  *  varint   bodyLength      bytes of all that follows
  *  byte     attributes      0; anything else is refused
  *  varint64 timestampDelta  zigzag; added to the batch's baseTimestamp
- *  varint   offsetDelta     only in version 2; readers count the records instead
+ *  varint   offsetDelta     only in version 2; readers count the records instead, unless the batch has holes
  *  varint   keyLength       -1: no key; version 1 stores the length + 1
  *  bytes    key
  *  varint   valueLength     -1, only in version 2: null
@@ -53,11 +53,16 @@ public final class RecordBatch {
     private final int end;
     private final BatchHeader header;
 
-    private RecordBatch(byte[] array, int start, int end, BatchHeader header) {
+    final long baseOffset;
+    private final int holes;
+
+    private RecordBatch(byte[] array, int start, int end, BatchHeader header, long baseOffset, int holes) {
         this.array = array;
         this.start = start;
         this.end = end;
         this.header = header;
+        this.baseOffset = baseOffset;
+        this.holes = holes;
     }
 
     /**
@@ -68,10 +73,21 @@ public final class RecordBatch {
      * @throws CodecUnavailableException if the library of the batch's codec is missing or cannot run here
      */
     public static RecordBatch of(byte[] array, int offset, int size) throws InvalidBatchException {
-        BatchHeader header = BatchHeader.verify(array, offset, size);
+        return at(0, 0, array, offset, size);
+    }
+
+    /**
+     * Like {@link #of}, for a batch at its place in a partition.
+     *
+     * @param holes how many offsets between its first and its last record have no record. The log tells that, and never
+     *     a producer. So offset deltas count only in a batch that a node has written
+     */
+    public static RecordBatch at(long baseOffset, int holes, byte[] array, int offset, int size)
+            throws InvalidBatchException {
+        BatchHeader header = BatchHeader.verify(array, offset, size, holes);
         int headerBytes = BatchHeader.bytesOf(header.version());
         if (header.compression() == Compression.NONE) {
-            return new RecordBatch(array, offset + headerBytes, offset + size, header);
+            return new RecordBatch(array, offset + headerBytes, offset + size, header, baseOffset, holes);
         }
         Codec codec = Codecs.of(header.compression());
         BoundedBytes records = new BoundedBytes(USUAL_RATIO * size, MAX_UNCOMPRESSED_BYTES);
@@ -84,7 +100,7 @@ public final class RecordBatch {
                     + Objects.requireNonNullElse(malformed.getMessage(), "they are malformed"));
         }
         Version2Header.checkCount(header, records.size());
-        return new RecordBatch(records.trimmed(), 0, records.size(), header);
+        return new RecordBatch(records.trimmed(), 0, records.size(), header, baseOffset, holes);
     }
 
     public BatchHeader header() {
@@ -98,6 +114,6 @@ public final class RecordBatch {
 
     /** A new cursor, before the first record. */
     public RecordCursor cursor() {
-        return new RecordCursor(array, start, end, header);
+        return new RecordCursor(array, start, end, header, baseOffset, holes);
     }
 }

@@ -17,8 +17,11 @@ public final class RecordCursor {
     private final int end;
     private final BatchHeader header;
     private final boolean version2;
+    private final long baseOffset;
+    private final int holes;
 
     private int index = -1;
+    private long offsetDelta = -1;
     private int position;
     private int limit;
 
@@ -30,12 +33,14 @@ public final class RecordCursor {
     private int headersAt;
     private int headerCount;
 
-    RecordCursor(byte[] array, int position, int end, BatchHeader header) {
+    RecordCursor(byte[] array, int position, int end, BatchHeader header, long baseOffset, int holes) {
         this.array = array;
         this.position = position;
         this.end = end;
         this.header = header;
         this.version2 = header.version() == BatchHeader.VERSION_2;
+        this.baseOffset = baseOffset;
+        this.holes = holes;
     }
 
     /**
@@ -58,10 +63,7 @@ public final class RecordCursor {
         limit = position + bodyLength;
         readAttributes();
         readTimestamp();
-        if (version2) {
-            // No server has checked this number, so it must not decide the offset.
-            readVarint("offset delta", Varint.MAX_BYTES);
-        }
+        readOffsetDelta();
         readKeyAndValue();
         skipHeaders();
         if (position != limit) {
@@ -73,6 +75,11 @@ public final class RecordCursor {
     /** Place of the current record in its batch, from 0. */
     public int index() {
         return index;
+    }
+
+    /** Offset of the current record in its partition; see {@link RecordBatch#at}. */
+    public long offset() {
+        return baseOffset + offsetDelta;
     }
 
     /** Timestamp of the current record, in ms since 1970; 0 if it has none. */
@@ -172,6 +179,21 @@ public final class RecordCursor {
         if (timestamp < 0 || wrapped || (!version2 && timestamp > header.maxTimestamp())) {
             throw invalid("its timestamp is not between 0 and the batch's latest");
         }
+    }
+
+    private void readOffsetDelta() throws InvalidBatchException {
+        long stored = version2 ? readNumber("offset delta") : index;
+        if (holes == 0) {
+            // No server has checked a producer's number, so it must not decide the offset.
+            offsetDelta = index;
+            return;
+        }
+        long most = (long) index + holes;
+        long least = index + 1 == header.recordCount() ? most : offsetDelta + 1;
+        if (stored < least || stored > most) {
+            throw invalid("its offset delta " + stored + " is not between " + least + " and " + most);
+        }
+        offsetDelta = stored;
     }
 
     private void readKeyAndValue() throws InvalidBatchException {

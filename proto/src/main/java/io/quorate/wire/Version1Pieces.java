@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rewrites a batch for a reader that knows only version 1. A compressed batch may grow beyond the largest message that
- * the reader accepts, so the result comes in pieces. Each piece is a batch of its own. Not thread-safe.
+ * the reader accepts, so the result comes in pieces. Each piece is a batch of its own, and ends at a hole in the
+ * offsets. Not thread-safe.
  *
  * <p>Version 1 has no null value. Such a record gets an empty value and, if it has room for one more header, the header
  * {@link #NULL_HEADER}.
@@ -20,12 +21,13 @@ public final class Version1Pieces {
     /**
      * A batch of version 1.
      *
-     * @param firstIndex place of its first record in the original batch, from 0
+     * @param firstIndex offset of its first record, counted from the start of the original batch
      */
     public record Piece(int firstIndex, int recordCount, ByteString bytes) {}
 
     private final BatchHeader header;
     private final RecordCursor cursor;
+    private final long baseOffset;
     private final int fromIndex;
     private final int maxBytes;
     private final int expectedBytes;
@@ -34,12 +36,13 @@ public final class Version1Pieces {
     private boolean leftOver;
 
     /**
-     * @param fromIndex the records before this one are left out
+     * @param fromIndex this many offsets at the start of the batch are left out
      * @param maxBytes size limit of a piece; only a piece with a single record can be larger
      */
     public Version1Pieces(RecordBatch batch, int fromIndex, int maxBytes) {
         this.header = batch.header();
         this.cursor = batch.cursor();
+        this.baseOffset = batch.baseOffset;
         this.fromIndex = fromIndex;
         this.maxBytes = Math.min(maxBytes, RecordBatch.MAX_BYTES);
         this.expectedBytes = Math.min(maxBytes, batch.uncompressedBytes());
@@ -54,10 +57,10 @@ public final class Version1Pieces {
         if (!leftOver && !nextRecord()) {
             return null;
         }
-        int firstIndex = cursor.index();
+        int firstIndex = offsetDelta();
         RecordBatchBuilder piece = new RecordBatchBuilder(expectedBytes);
         do {
-            leftOver = !addIfRoom(piece);
+            leftOver = offsetDelta() != firstIndex + piece.recordCount() || !addIfRoom(piece);
         } while (!leftOver && nextRecord());
         long sequence = header.producerId() == 0 ? 0 : header.baseSequence() + firstIndex;
         return new Piece(
@@ -66,9 +69,13 @@ public final class Version1Pieces {
                 piece.buildView(header.producerId(), header.producerEpoch(), sequence));
     }
 
+    private int offsetDelta() {
+        return (int) (cursor.offset() - baseOffset);
+    }
+
     private boolean nextRecord() throws InvalidBatchException {
         while (cursor.next()) {
-            if (cursor.index() >= fromIndex) {
+            if (offsetDelta() >= fromIndex) {
                 return true;
             }
         }

@@ -16,7 +16,7 @@ import java.nio.ByteBuffer;
  *  16    1 magic            2
  *  17    4 crc              CRC32C of bytes [21, sizeBytes)
  *  21    2 attributes       the codec; no other bit may be set
- *  23    4 lastOffsetDelta  recordCount - 1
+ *  23    4 lastOffsetDelta  recordCount - 1, plus the holes; a producer's batch has none
  *  27    8 baseTimestamp    -1: none
  *  35    8 maxTimestamp     -1: none
  *  43    8 producerId       1 or more; -1: not idempotent
@@ -42,7 +42,7 @@ final class Version2Header {
     private Version2Header() {}
 
     /** Also rejects invalid values. The checksum does not find them if the sender computed it over them. */
-    static BatchHeader verify(ByteBuffer batch) throws InvalidBatchException {
+    static BatchHeader verify(ByteBuffer batch, int holes) throws InvalidBatchException {
         expect("length", batch.getInt(8), batch.limit() - LENGTH_FROM);
         expect("leader epoch", batch.getInt(12), 0);
         expect("magic", batch.get(16), MAGIC);
@@ -57,7 +57,7 @@ final class Version2Header {
                 ? header.sizeBytes() - BYTES
                 : RecordBatch.MAX_UNCOMPRESSED_BYTES;
         checkCount(header, recordBytes);
-        expect("last offset delta", batch.getInt(23), header.recordCount() - 1);
+        expect("last offset delta", batch.getInt(23), header.recordCount() + holes - 1);
         if (header.baseTimestamp() < ABSENT || header.maxTimestamp() < ABSENT) {
             throw new InvalidBatchException("timestamps: base " + header.baseTimestamp() + ", latest "
                     + header.maxTimestamp() + "; each must be 0 or more, or -1 for none");

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.fetch;
 
+import io.quorate.node.api.StoredBatch;
 import io.quorate.kafka.fetch.FetchedPartition.Failure;
 import io.quorate.kafka.fetch.FetchedPartition.Key;
 import io.quorate.kafka.topics.Brokers;
@@ -39,11 +40,11 @@ final class FetchResponse {
     void add(FetchedPartition partition, boolean onlyNews) {
         Optional<Failure> failure = partition.failure();
         Optional<Marks> marks = failure.isPresent() ? Optional.empty() : partition.marks();
-        List<LogEntry> entries = partition.take(roomBytes, served.isEmpty());
+        List<StoredBatch> batches = partition.take(roomBytes, served.isEmpty());
         boolean hasNewMarks = partition.tell(marks);
         if (onlyNews
                 && !hasNewMarks
-                && entries.isEmpty()
+                && batches.isEmpty()
                 && failure.isEmpty()
                 && partition.nearReplica().isEmpty()) {
             return;
@@ -56,8 +57,8 @@ final class FetchResponse {
                 .setLastStableOffset(end)
                 .setLogStartOffset(marks.map(Marks::lowWatermark).orElse(-1L))
                 .setRecords(NO_RECORDS);
-        if (!entries.isEmpty()) {
-            answer.setRecords(OutgoingBatches.of(entries, context.hasLogAppendTime(partition.topic())));
+        if (!batches.isEmpty()) {
+            answer.setRecords(OutgoingBatches.of(batches, context.hasLogAppendTime(partition.topic())));
             roomBytes -= answer.records().sizeInBytes();
             served.add(partition);
         }

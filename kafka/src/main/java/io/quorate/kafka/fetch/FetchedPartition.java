@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.fetch;
 
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.kafka.topics.Brokers;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.Marks;
@@ -13,7 +15,6 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.door.stream.Decoder;
 import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.UnreadBudget;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.wire.session.SessionToken;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -73,7 +74,7 @@ final class FetchedPartition {
     final Key key;
 
     private final Fetcher fetcher;
-    private final Deque<LogEntry> buffer = new ArrayDeque<>(0);
+    private final Deque<StoredBatch> buffer = new ArrayDeque<>(0);
     private long bufferedBytes;
 
     // The client's latest request for this partition. A session keeps it from fetch to fetch.
@@ -260,19 +261,19 @@ final class FetchedPartition {
      *
      * @param atLeastOne whether the first batch goes even if it exceeds the limits
      */
-    List<LogEntry> take(long roomBytes, boolean atLeastOne) {
+    List<StoredBatch> take(long roomBytes, boolean atLeastOne) {
         if (buffer.isEmpty()) {
             return List.of();
         }
-        List<LogEntry> taken = new ArrayList<>(buffer.size());
+        List<StoredBatch> taken = new ArrayList<>(buffer.size());
         long limitBytes = Math.min(roomBytes, maxBytes);
         long bytes = 0;
         while (!buffer.isEmpty()
                 && (bytes + buffer.getFirst().payload().size() <= limitBytes || (atLeastOne && bytes == 0))) {
-            LogEntry entry = buffer.removeFirst();
-            taken.add(entry);
-            bytes += entry.payload().size();
-            position = entry.nextOffset();
+            StoredBatch batch = buffer.removeFirst();
+            taken.add(batch);
+            bytes += batch.payload().size();
+            position = batch.nextOffset();
         }
         count(-bytes);
         return taken;
@@ -444,9 +445,9 @@ final class FetchedPartition {
         }
 
         @Override
-        public Optional<Decoder> decoderFor(List<LogEntry> entries) {
-            for (LogEntry entry : entries) {
-                if (OutgoingBatches.isVersion1(entry)) {
+        public Optional<Decoder> decoderFor(List<StoredBatch> batches) {
+            for (StoredBatch batch : batches) {
+                if (OutgoingBatches.isVersion1(batch)) {
                     return Optional.of(this::rewrite);
                 }
             }
@@ -456,26 +457,24 @@ final class FetchedPartition {
         /** Runs on the decode thread. */
         private Result<Decoder.Decoded> rewrite(Decoder.Job job) {
             OutgoingBatches.Rewritten done =
-                    OutgoingBatches.toVersion2(job.entries(), job.fromOffset(), job.maxBytes());
+                    OutgoingBatches.toVersion2(job);
             return new Result.Ok<>(new Decoder.Decoded(done.sizeBytes(), done.nextOffset(), present -> {
                 atFault = done.isBeforeFault();
-                onBatches(done.entries(), done.sizeBytes(), present);
+                onSlice(new Slice(done.batches(), done.nextOffset(), present));
             }));
         }
 
         @Override
-        public void onBatches(List<LogEntry> entries, long sizeBytes, Marks present) {
-            for (LogEntry entry : entries) {
-                buffer.addLast(entry);
-                nextOffset = entry.nextOffset();
-            }
-            marks = present;
-            count(sizeBytes);
+        public void onSlice(Slice slice) {
+            buffer.addAll(slice.batches());
+            onMarks(slice.marks(), slice.nextOffset());
+            count(slice.payloadBytes());
             fetcher.onChange();
         }
 
         @Override
-        public void onMarks(Marks present, long unused) {
+        public void onMarks(Marks present, long reached) {
+            nextOffset = reached;
             marks = present;
         }
 

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.fetch;
 
+import io.quorate.node.door.stream.Decoder;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.kafka.topics.Brokers;
 import io.quorate.kafka.wire.Batches;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.BatchHeader;
@@ -47,24 +48,24 @@ final class OutgoingBatches {
      *
      * @param isBeforeFault whether the record at {@code nextOffset} is malformed
      */
-    record Rewritten(List<LogEntry> entries, long sizeBytes, long nextOffset, boolean isBeforeFault) {}
+    record Rewritten(List<StoredBatch> batches, long sizeBytes, long nextOffset, boolean isBeforeFault) {}
 
     private OutgoingBatches() {}
 
-    /** @param entries of version 2; their bytes are not copied */
-    static Batches of(List<LogEntry> entries, boolean logAppendTime) {
+    /** @param batches of version 2; their bytes are not copied */
+    static Batches of(List<StoredBatch> batches, boolean logAppendTime) {
         int newBytes = logAppendTime ? STAMPED_BYTES : LEADING_BYTES;
-        List<ByteBuffer> parts = new ArrayList<>(2 * entries.size());
-        for (LogEntry entry : entries) {
-            Payload stored = entry.payload();
+        List<ByteBuffer> parts = new ArrayList<>(2 * batches.size());
+        for (StoredBatch batch : batches) {
+            Payload stored = batch.payload();
             ByteBuffer rest =
                     ByteBuffer.wrap(stored.array(), stored.arrayOffset() + newBytes, stored.size() - newBytes);
             ByteBuffer head = ByteBuffer.allocate(newBytes)
                     .put(0, stored.array(), stored.arrayOffset(), newBytes)
-                    .putLong(0, entry.baseOffset())
-                    .putInt(EPOCH_AT, Brokers.epochOf(entry.term()));
+                    .putLong(0, batch.baseOffset())
+                    .putInt(EPOCH_AT, Brokers.epochOf(batch.generation()));
             if (logAppendTime) {
-                stamp(head, rest, entry.timestampMillis());
+                stamp(head, rest, batch.appendTimeMillis());
             }
             parts.add(head);
             parts.add(rest);
@@ -81,51 +82,51 @@ final class OutgoingBatches {
         head.putInt(CRC_AT, (int) crc.getValue());
     }
 
-    static boolean isVersion1(LogEntry entry) {
-        return entry.payload().array()[entry.payload().arrayOffset() + VERSION_AT] == BatchHeader.VERSION;
+    static boolean isVersion1(StoredBatch batch) {
+        return batch.payload().array()[batch.payload().arrayOffset() + VERSION_AT] == BatchHeader.VERSION;
     }
 
-    /** Rewrites the entries from an offset on, until they have {@code enoughBytes}. Not for the event loop. */
-    static Rewritten toVersion2(List<LogEntry> entries, long fromOffset, int enoughBytes) {
-        List<LogEntry> rewritten = new ArrayList<>();
+    /** Rewrites the batches of a job, until they have its bytes. Not for the event loop. */
+    static Rewritten toVersion2(Decoder.Job job) {
+        List<StoredBatch> rewritten = new ArrayList<>();
         long sizeBytes = 0;
-        long nextOffset = fromOffset;
-        for (LogEntry entry : entries) {
-            if (entry.nextOffset() <= nextOffset) {
+        long nextOffset = job.fromOffset();
+        for (StoredBatch batch : job.batches()) {
+            if (batch.nextOffset() <= nextOffset) {
                 continue;
             }
-            LogEntry piece = entry;
-            if (isVersion1(entry)) {
-                long baseOffset = Math.max(nextOffset, entry.baseOffset());
-                RecordBatchBuilder records = recordsFrom(entry, baseOffset);
-                if (records.recordCount() == 0) {
+            StoredBatch piece = batch;
+            if (isVersion1(batch)) {
+                long baseOffset = Math.max(nextOffset, batch.baseOffset());
+                RecordBatchBuilder records = recordsFrom(batch, baseOffset);
+                int count = records.recordCount();
+                if (count == 0) {
                     return new Rewritten(rewritten, sizeBytes, nextOffset, true);
                 }
                 // The producer is left out: its numbers may not fit into version 2, and no consumer needs them.
-                Payload batch = Payload.wrap(records.build(0, 0, 0));
-                piece = new LogEntry(
-                        entry.id(), entry.type(), baseOffset, records.recordCount(), entry.timestampMillis(), batch);
+                Payload payload = Payload.wrap(records.build(0, 0, 0));
+                // A batch of version 1 has no holes.
+                piece = new StoredBatch(
+                        baseOffset, baseOffset + count, count, batch.generation(), batch.appendTimeMillis(), payload);
             }
             rewritten.add(piece);
             sizeBytes += piece.payload().size();
             nextOffset = piece.nextOffset();
-            if (sizeBytes >= enoughBytes || nextOffset < entry.nextOffset()) {
-                break;
+            if (sizeBytes >= job.maxBytes() || nextOffset < batch.nextOffset()) {
+                return new Rewritten(rewritten, sizeBytes, nextOffset, false);
             }
         }
-        return new Rewritten(rewritten, sizeBytes, nextOffset, false);
+        return new Rewritten(rewritten, sizeBytes, job.endOffset(), false);
     }
 
     /** Copies the records of one piece. It is empty if the record at the offset is malformed. */
-    private static RecordBatchBuilder recordsFrom(LogEntry entry, long offset) {
-        Payload stored = entry.payload();
-        int expectedBytes = Math.min(PIECE_BYTES, stored.size() + Integer.BYTES * (entry.recordCount() + 2));
+    private static RecordBatchBuilder recordsFrom(StoredBatch batch, long offset) {
+        int expectedBytes = Math.min(PIECE_BYTES, batch.payload().size() + Integer.BYTES * (batch.recordCount() + 2));
         RecordBatchBuilder piece = RecordBatchBuilder.version2(expectedBytes, BatchCompressor.NONE);
         try {
-            RecordCursor record = RecordBatch.of(stored.array(), stored.arrayOffset(), stored.size())
-                    .cursor();
+            RecordCursor record = batch.open().cursor();
             while (piece.sizeBytes() < PIECE_BYTES && record.next()) {
-                if (entry.baseOffset() + record.index() >= offset) {
+                if (record.offset() >= offset) {
                     piece.append(record);
                 }
             }

@@ -13,6 +13,7 @@ import java.util.OptionalLong;
  * @param groupId of the partition; 0 in marks that another node has told
  * @param lastGeneration what a reader at the high-water mark names as {@link ReadSpec.From.Offset#lastGeneration}
  * @param breakGeneration the first one after the newest {@linkplain Breaks break} that the log shows; else 0
+ * @param mayHaveHoles whether a read may find offsets without a record, so that offsets do not count records
  * @param stalenessMillis the marks cover every record that was acknowledged more than this long before the request, or
  *     before they were taken if the read follows; empty if the replica can prove no bound
  */
@@ -24,14 +25,15 @@ public record Marks(
         long groupId,
         long lastGeneration,
         long breakGeneration,
+        boolean mayHaveHoles,
         OptionalLong stalenessMillis) {
     public Marks(long lowWatermark, long highWatermark, long generation, int leaderId) {
-        this(lowWatermark, highWatermark, generation, leaderId, 0, 0, 0, OptionalLong.empty());
+        this(lowWatermark, highWatermark, generation, leaderId, 0, 0, 0, false, OptionalLong.empty());
     }
 
     public Marks withStaleness(OptionalLong millis) {
         return new Marks(
-                lowWatermark, highWatermark, generation, leaderId, groupId, lastGeneration, breakGeneration, millis);
+                lowWatermark, highWatermark, generation, leaderId, groupId, lastGeneration, breakGeneration, mayHaveHoles, millis);
     }
 
     /** Whether the history may have changed since that generation. */

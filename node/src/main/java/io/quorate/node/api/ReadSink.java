@@ -1,19 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.api;
 
-import io.quorate.raft.log.LogEntry;
-import java.util.List;
-
 /** Receives the results of a read, on the event loop. */
 public interface ReadSink {
-    /**
-     * The read has found its range. This comes before any entries, possibly before {@link NodeApi#read} returns.
-     *
-     * @param endOffset exclusive; {@code Long.MAX_VALUE} if the read has no end
-     */
-    default void onBegin(long startOffset, long endOffset) {}
+    /** The read has found its start. This comes before any slice, possibly before {@link NodeApi#read} returns. */
+    default void onBegin(long startOffset) {}
 
-    /** The most bytes that the sink wants at once; 1 or more. It gets one entry even if that is larger. */
+    /** The most bytes that the sink wants at once; 1 or more. It gets one batch even if that is larger. */
     default long maxChunkBytes() {
         return Long.MAX_VALUE;
     }
@@ -27,17 +20,17 @@ public interface ReadSink {
     boolean isReady();
 
     /**
-     * Whether there is memory for entries of about this size. The read asks a ready sink before it delivers them. After
-     * false, the sink calls {@link ReadSession#resume} when memory may be free. A size of 0 means that no entries wait.
+     * Whether there is memory for batches of about this size. The read asks a ready sink before it delivers them. After
+     * false, the sink calls {@link ReadSession#resume} when memory may be free. A size of 0 means that no batches wait.
      */
     default boolean hasRoomFor(long sizeBytes) {
         return true;
     }
 
-    /** Committed RECORDS entries in offset order; the first one may start before the offset asked for. */
-    void onEntries(List<LogEntry> entries, Marks marks);
+    /** The read has come further. */
+    void onSlice(Slice slice);
 
-    /** A read that follows the log has caught up. There are no new entries for now. */
+    /** A read that follows the log has caught up. There are no new records for now. */
     void onCaughtUp(Marks marks);
 
     /** The read has reached its end. */

@@ -8,13 +8,18 @@ import java.util.OptionalLong;
  *
  * @param from where to start
  * @param untilOffset stop before this offset
- * @param maxRecords stop after about this many records; 0 means no limit
+ * @param maxRecords stop after about this many records, however many offsets they span; 0 means no limit
  * @param follow wait for new records instead of ending at the high-water mark
  * @param freshness which replicas may answer, and how recent their state must be when the read begins
  */
 public record ReadSpec(From from, OptionalLong untilOffset, long maxRecords, boolean follow, Freshness freshness) {
     public ReadSpec(From from, OptionalLong untilOffset, long maxRecords, boolean follow, ReadConsistency consistency) {
         this(from, untilOffset, maxRecords, follow, Freshness.of(consistency));
+    }
+
+    /** {@link #maxRecords}, or {@code Long.MAX_VALUE} if there is no limit. */
+    public long recordLimit() {
+        return maxRecords > 0 ? maxRecords : Long.MAX_VALUE;
     }
 
     public ReadConsistency consistency() {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.ReplicaRole;
 import io.quorate.node.api.ReadConsistency;
@@ -15,7 +16,6 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.raft.Prng;
-import io.quorate.raft.log.LogEntry;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -46,7 +46,7 @@ class FlippedBitsTest {
             cluster.append(orders, plain("record " + i + " of some length, so that a few frames share a sector"));
         }
         VirtualNode victim = cluster.node(3);
-        List<LogEntry> all = read(cluster.leader(orders));
+        List<StoredBatch> all = read(cluster.leader(orders));
         assertEquals(BATCHES, all.size());
         Prng bits = new Prng(ClusterSeed.of(100));
         for (int flip = 0; flip < FLIPS; flip++) {
@@ -108,7 +108,7 @@ class FlippedBitsTest {
                         && marks(node, orders).highWatermark() == BATCHES);
     }
 
-    private List<LogEntry> read(VirtualNode node) {
+    private List<StoredBatch> read(VirtualNode node) {
         ReadSpec everything =
                 new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, ReadConsistency.LOCAL);
         VirtualCluster.Collected read = cluster.read(node, orders, everything);

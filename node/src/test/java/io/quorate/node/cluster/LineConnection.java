@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster;
 
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.api.Slice;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
@@ -13,7 +15,6 @@ import io.quorate.node.door.stream.AppendSession;
 import io.quorate.node.door.stream.IncomingBatch;
 import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.UnreadBudget;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
@@ -169,8 +170,8 @@ final class LineConnection implements Caller.Listener {
         }
 
         @Override
-        public void onBatches(List<LogEntry> entries, long sizeBytes, Marks marks) {
-            for (LogEntry entry : entries) {
+        public void onSlice(Slice slice) {
+            for (StoredBatch entry : slice.batches()) {
                 answers.add("record " + entry.baseOffset() + " "
                         + valuesOf(entry.payload()).get(0));
             }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.LostStateException;
 import io.quorate.logstore.StorageException;
@@ -23,7 +24,6 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.seam.PeerMessage;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -116,15 +116,15 @@ class LostJournalTest {
         }
     }
 
-    private static List<LogEntry> read(VirtualCluster cluster, TopicPartition partition) {
+    private static List<StoredBatch> read(VirtualCluster cluster, TopicPartition partition) {
         return cluster.read(cluster.leader(partition), partition, from(0)).entries;
     }
 
     /** Each record is there at its offset, or the report has named it. */
     private static void assertKeptOrReported(VirtualCluster cluster, TopicPartition partition, String report) {
-        List<LogEntry> found = read(cluster, partition);
+        List<StoredBatch> found = read(cluster, partition);
         String name = partition.topic() + "/0: ";
-        for (LogEntry entry : found) {
+        for (StoredBatch entry : found) {
             assertTrue(
                     LossMarker.isOne(entry)
                             ? report.contains(name + "offsets ")

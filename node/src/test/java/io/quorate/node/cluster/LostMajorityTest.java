@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.StoredBatch;
 import io.quorate.internal.v1.StoredLife;
 import io.quorate.logstore.DirectoryInspection;
 import io.quorate.logstore.LogInspection;
@@ -34,7 +35,6 @@ import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.seam.PeerMessage;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import io.quorate.raft.message.AppendRequest;
@@ -389,7 +389,7 @@ class LostMajorityTest {
         recover(plan, 1);
 
         assertEquals(3, plan.groups().get(1).safeOffset());
-        List<LogEntry> entries = cluster.read(cluster.node(1), orders, VirtualCluster.from(0)).entries;
+        List<StoredBatch> entries = cluster.read(cluster.node(1), orders, VirtualCluster.from(0)).entries;
         assertEquals(9, entries.size());
         assertEquals(
                 List.of(entries.get(2)),
@@ -530,7 +530,7 @@ class LostMajorityTest {
         Plan second = plan(3, 4, 5);
         recover(second, 1, 2);
 
-        List<LogEntry> entries = cluster.read(cluster.leader(orders), orders, VirtualCluster.from(0)).entries;
+        List<StoredBatch> entries = cluster.read(cluster.leader(orders), orders, VirtualCluster.from(0)).entries;
         assertEquals(9, entries.size());
         assertEquals(0, entries.stream().filter(LossMarker::isOne).count());
         assertTrue(lineOfOrders(second).endsWith("more records may be in set-aside/group-1-N of nodes [1]"));

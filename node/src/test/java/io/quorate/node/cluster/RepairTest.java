@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.Journal;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.WriteBuffer;
@@ -128,7 +129,7 @@ class RepairTest {
                 .contains(view(node, group).role()));
     }
 
-    private List<LogEntry> readLocally(VirtualNode node) {
+    private List<StoredBatch> readLocally(VirtualNode node) {
         VirtualCluster.Collected read = cluster.read(node, orders, ALL);
         assertEquals(null, read.refusal);
         return read.entries;
@@ -328,7 +329,7 @@ class RepairTest {
         List<VirtualNode> nodes = List.copyOf(cluster.running());
         cluster.await("all replicas have all records", () -> nodes.stream()
                 .allMatch(node -> marks(node, orders).highWatermark() == 5));
-        List<LogEntry> before = readLocally(nodes.get(2));
+        List<StoredBatch> before = readLocally(nodes.get(2));
         nodes.forEach(VirtualNode::kill);
         damage(nodes.get(0), SECOND_RECORD);
         damage(nodes.get(1), SECOND_RECORD);
@@ -348,7 +349,7 @@ class RepairTest {
     void damagedInDifferentPlaces() {
         fill();
         List<VirtualNode> nodes = List.copyOf(cluster.running());
-        List<LogEntry> before = readLocally(nodes.get(0));
+        List<StoredBatch> before = readLocally(nodes.get(0));
         nodes.forEach(VirtualNode::kill);
         damage(nodes.get(0), 50_000);
         damage(nodes.get(1), 130_000);
@@ -404,7 +405,7 @@ class RepairTest {
             "a replica damaged in a part that its peers have trimmed keeps all later entries, which the group may need")
     void keepsWhatIsBehindASnapshot() {
         VirtualNode node = awayWhileTrimmed();
-        List<LogEntry> all = readLocally(node);
+        List<StoredBatch> all = readLocally(node);
         List<VirtualNode> others =
                 cluster.running().stream().filter(other -> other != node).toList();
         cluster.running().forEach(VirtualNode::kill);
@@ -418,7 +419,7 @@ class RepairTest {
         awaitRepaired(node, 1);
         assertEquals(BATCHES, cluster.append(orders, plain("more")).baseOffset);
         cluster.await("the replica has all records", () -> marks(node, orders).highWatermark() == BATCHES + 1);
-        List<LogEntry> kept = readLocally(node);
+        List<StoredBatch> kept = readLocally(node);
         assertEquals(all.subList(all.size() + 1 - kept.size(), all.size()), kept.subList(0, kept.size() - 1));
     }
 
@@ -472,7 +473,7 @@ class RepairTest {
         List<VirtualNode> nodes = List.copyOf(cluster.running());
         cluster.await("all replicas have all records", () -> nodes.stream()
                 .allMatch(node -> marks(node, orders).highWatermark() == 5));
-        List<LogEntry> before = readLocally(nodes.get(0));
+        List<StoredBatch> before = readLocally(nodes.get(0));
         nodes.forEach(VirtualNode::kill);
         nodes.forEach(node -> damage(node, SECOND_RECORD));
         nodes.forEach(VirtualNode::start);
@@ -489,9 +490,10 @@ class RepairTest {
                         && marks(node, orders).highWatermark() == 5));
         assertEquals(5, cluster.append(orders, plain("more")).baseOffset);
         for (VirtualNode node : nodes) {
-            List<LogEntry> after = readLocally(node);
+            List<StoredBatch> after = readLocally(node);
             for (int i = 0; i < 5; i++) {
-                assertEquals(before.get(i).id(), after.get(i).id());
+                assertEquals(before.get(i).nextOffset(), after.get(i).nextOffset());
+                assertEquals(before.get(i).generation(), after.get(i).generation());
                 assertEquals(i != lost, before.get(i).equals(after.get(i)));
             }
             assertEquals(List.of("quorate.lost"), headersOf(after.get(lost)));
@@ -553,7 +555,7 @@ class RepairTest {
         assertInstanceOf(Result.Ok.class, acceptLoss(node, gone));
     }
 
-    private static List<String> headersOf(LogEntry entry) throws InvalidBatchException {
+    private static List<String> headersOf(StoredBatch entry) throws InvalidBatchException {
         byte[] batch = entry.payload().array();
         int offset = entry.payload().arrayOffset();
         RecordCursor records =
@@ -638,7 +640,7 @@ class RepairTest {
     void unreadableBlock(boolean ofLeader) {
         fill();
         VirtualNode node = ofLeader ? cluster.leader(orders) : cluster.follower(orders);
-        List<LogEntry> before = readLocally(node);
+        List<StoredBatch> before = readLocally(node);
         Path sealed = segments(node, 1).get(0);
         assertTrue(node.disk().spoil(sealed, FIRST_FRAME + 60_000));
 
@@ -668,7 +670,7 @@ class RepairTest {
     void unreadableMarginalia() {
         fill();
         VirtualNode node = cluster.follower(orders);
-        List<LogEntry> before = readLocally(node);
+        List<StoredBatch> before = readLocally(node);
         node.kill();
         for (long group = 0; group <= 1; group++) {
             assertTrue(node.disk().spoil(Path.of("/data/groups/" + group + "/hardstate"), 4096));
@@ -761,7 +763,7 @@ class RepairTest {
         return node;
     }
 
-    private boolean serves(VirtualNode node, List<LogEntry> entries) {
+    private boolean serves(VirtualNode node, List<StoredBatch> entries) {
         return VirtualCluster.localTail(node, orders) instanceof Result.Ok
                 && cluster.read(node, orders, ALL).entries.equals(entries);
     }
@@ -790,7 +792,7 @@ class RepairTest {
                     cluster.read(node, orders, ALL).refusal.reason());
 
             node.releaseBackground();
-            List<LogEntry> right = readLocally(cluster.leader(orders));
+            List<StoredBatch> right = readLocally(cluster.leader(orders));
             while (!serves(node, right)) {
                 assertTrue(cluster.nowMillis() < 60_000, "the replica was not repaired; held task: " + held);
                 cluster.run(500);

@@ -8,6 +8,7 @@ import static io.quorate.node.cluster.VirtualCluster.valueOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.Journal;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LogStoreConfig;
@@ -19,7 +20,6 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.partition.LossMarker;
-import io.quorate.raft.log.LogEntry;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ class RotBeforeYoungTest {
     private TopicPartition orders;
 
     /** Returns the entries. The first ones are in the segment, and the others only in the journal. */
-    private List<LogEntry> fill(int nodes) {
+    private List<StoredBatch> fill(int nodes) {
         cluster = VirtualCluster.started(nodes);
         orders = cluster.topic("orders");
         TopicPartition other = cluster.topic("other");
@@ -79,7 +79,7 @@ class RotBeforeYoungTest {
         node.start();
     }
 
-    private List<LogEntry> read(VirtualNode node) {
+    private List<StoredBatch> read(VirtualNode node) {
         cluster.await(
                 node.id() + " serves all offsets",
                 () -> VirtualCluster.localTail(node, orders) instanceof Result.Ok
@@ -116,7 +116,7 @@ class RotBeforeYoungTest {
     }
 
     /** Checks that all replicas have markers at these offsets, and all other records as before. */
-    private void assertOnlyLost(List<LogEntry> before, long first, long next) {
+    private void assertOnlyLost(List<StoredBatch> before, long first, long next) {
         cluster.run(5_000);
         long end = marks(cluster.leader(orders), orders).highWatermark();
         for (VirtualNode node : cluster.all()) {
@@ -124,7 +124,7 @@ class RotBeforeYoungTest {
                     node.id() + " has caught up",
                     () -> VirtualCluster.localTail(node, orders) instanceof Result.Ok
                             && marks(node, orders).highWatermark() >= end);
-            List<LogEntry> after = read(node);
+            List<StoredBatch> after = read(node);
             assertEquals(
                     before.stream()
                             .filter(entry -> entry.baseOffset() < first || entry.baseOffset() >= next)
@@ -150,7 +150,7 @@ class RotBeforeYoungTest {
     @ValueSource(ints = {1, 3})
     @DisplayName("keeps the young entries, and skips the offsets that the damage may hide")
     void onAllReplicas(int nodes) {
-        List<LogEntry> before = fill(nodes);
+        List<StoredBatch> before = fill(nodes);
         cluster.all().forEach(VirtualNode::kill);
         cluster.all().forEach(node -> rot(node, 1, 0xAA));
         cluster.all().forEach(VirtualNode::start);
@@ -161,7 +161,7 @@ class RotBeforeYoungTest {
         }
 
         for (VirtualNode node : cluster.all()) {
-            List<LogEntry> after = read(node);
+            List<StoredBatch> after = read(node);
             assertEquals(before.get(0), after.get(0));
             assertTrue(after.subList(1, SETTLED).stream().allMatch(LossMarker::isOne));
             assertEquals(before.subList(SETTLED, RECORDS), after.subList(SETTLED, RECORDS));
@@ -173,7 +173,7 @@ class RotBeforeYoungTest {
     @ValueSource(ints = {1, 3})
     @DisplayName("uses no offset again if no header and no young entry tells the end")
     void withoutYoung(int nodes) {
-        List<LogEntry> before = fill(nodes);
+        List<StoredBatch> before = fill(nodes);
         cluster.all().forEach(RotBeforeYoungTest::restartSettled);
         cluster.all().forEach(VirtualNode::kill);
         cluster.all().forEach(node -> rot(node, 5, 0xAA));
@@ -185,7 +185,7 @@ class RotBeforeYoungTest {
         }
 
         for (VirtualNode node : cluster.all()) {
-            List<LogEntry> after = read(node);
+            List<StoredBatch> after = read(node);
             assertEquals(before.subList(0, 5), after.subList(0, 5));
             assertTrue(after.subList(5, after.size()).stream().allMatch(LossMarker::isOne));
         }
@@ -234,7 +234,7 @@ class RotBeforeYoungTest {
     @ValueSource(ints = {2, 5})
     @DisplayName("starts on the replica whose young entries reach furthest, which first takes what the others have")
     void youngGoFirst(int damaged) {
-        List<LogEntry> before = fill(3);
+        List<StoredBatch> before = fill(3);
         cluster.node(3).kill();
         rot(cluster.node(3), 0, 0xAA);
         for (VirtualNode node : List.of(cluster.node(1), cluster.node(2))) {
@@ -252,7 +252,7 @@ class RotBeforeYoungTest {
         assertTrue(refusal.contains("node 3 has entries up to"), refusal);
         assertTrue(delay.contains("first takes the entries"), delay);
         for (VirtualNode node : cluster.all()) {
-            List<LogEntry> after = read(node);
+            List<StoredBatch> after = read(node);
             assertEquals(before.subList(0, damaged), after.subList(0, damaged));
             assertEquals(before.subList(SETTLED, RECORDS), after.subList(SETTLED, RECORDS));
         }
@@ -266,7 +266,7 @@ class RotBeforeYoungTest {
         append(RECORDS, 15);
         cluster.node(3).kill();
         append(15, 20);
-        List<LogEntry> before = read(cluster.node(1));
+        List<StoredBatch> before = read(cluster.node(1));
         for (VirtualNode node : List.of(cluster.node(1), cluster.node(2))) {
             restartSettled(node);
             node.kill();
@@ -283,7 +283,7 @@ class RotBeforeYoungTest {
     @CsvSource({"6, 10, 6, 9", "5, 6, 5, 7", "1, 5, 4, 6"})
     @DisplayName("gives up only the records in which damage of known length overlaps")
     void damageOverlaps(int first, int last, int firstLost, int nextKept) {
-        List<LogEntry> before = fill(3);
+        List<StoredBatch> before = fill(3);
         cluster.all().forEach(RotBeforeYoungTest::restartSettled);
         cluster.all().forEach(VirtualNode::kill);
         rotBetween(cluster.node(1), 4, 8);
@@ -305,7 +305,7 @@ class RotBeforeYoungTest {
         restartSettled(cluster.node(2));
         cluster.run(5_000);
         append(RECORDS, 16);
-        List<LogEntry> before = read(cluster.node(1));
+        List<StoredBatch> before = read(cluster.node(1));
         cluster.node(1).kill();
         cluster.node(2).kill();
         cluster.all().forEach(node -> rot(node, 1, 0xAA));
@@ -321,7 +321,7 @@ class RotBeforeYoungTest {
     @ValueSource(ints = {0, 0xAA})
     @DisplayName("gives up no record that the only other running replica has")
     void withWholePeer(int value) {
-        List<LogEntry> before = fill(3);
+        List<StoredBatch> before = fill(3);
         cluster.all().forEach(VirtualNode::kill);
         rot(cluster.node(1), 1, value);
         cluster.node(1).start();

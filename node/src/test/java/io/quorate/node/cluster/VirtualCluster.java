@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.api.Slice;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.api.AppendListener;
@@ -28,7 +30,6 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.disk.DiskLimits;
 import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.raft.RaftConfig;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.RecordBatchBuilder;
@@ -571,7 +572,7 @@ final class VirtualCluster {
 
     /** Collects the results of a read. A test pauses the read by clearing {@code ready}. */
     static final class Collected implements ReadSink {
-        final List<LogEntry> entries = new ArrayList<>();
+        final List<StoredBatch> entries = new ArrayList<>();
         boolean ready = true;
         boolean ended;
         int caughtUp;
@@ -582,7 +583,7 @@ final class VirtualCluster {
 
         /** The payload of each batch, in order. */
         List<Payload> batches() {
-            return entries.stream().map(LogEntry::payload).toList();
+            return entries.stream().map(StoredBatch::payload).toList();
         }
 
         @Override
@@ -591,9 +592,9 @@ final class VirtualCluster {
         }
 
         @Override
-        public void onEntries(List<LogEntry> more, Marks now) {
-            entries.addAll(more);
-            marks = now;
+        public void onSlice(Slice slice) {
+            entries.addAll(slice.batches());
+            marks = slice.marks();
             calls++;
         }
 

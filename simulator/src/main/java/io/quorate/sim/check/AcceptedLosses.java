@@ -4,6 +4,8 @@ package io.quorate.sim.check;
 import static io.quorate.sim.invariant.Violation.require;
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.replication.partition.PartitionLog;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.raft.Persist;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.message.AppendRequest;
@@ -86,6 +88,13 @@ public final class AcceptedLosses {
     /** Returns the original entry for a marker, and any other entry unchanged. */
     public LogEntry asWritten(LogEntry entry) {
         return !isEmpty() && entry.equals(markers.get(entry.index())) ? requireNonNull(lost.get(entry.index())) : entry;
+    }
+
+    /** Whether a reader has got the records of this entry, or the marker that has replaced them. */
+    boolean isServedAs(LogEntry written, StoredBatch served) {
+        LogEntry marker = markers.get(written.index());
+        return served.equals(PartitionLog.batchOf(written))
+                || (marker != null && served.equals(PartitionLog.batchOf(marker)));
     }
 
     AppendRequest asWritten(AppendRequest append) {

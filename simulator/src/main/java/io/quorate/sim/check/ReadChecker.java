@@ -3,6 +3,7 @@ package io.quorate.sim.check;
 
 import static io.quorate.sim.invariant.Violation.require;
 
+import io.quorate.node.api.StoredBatch;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.invariant.Invariant;
 import java.util.List;
@@ -39,27 +40,26 @@ public final class ReadChecker {
         return position;
     }
 
-    public void onEntries(List<LogEntry> entries) {
-        for (LogEntry given : entries) {
-            LogEntry entry = oracle.losses().asWritten(given);
-            int at = oracle.recordsPosition(entry.baseOffset());
+    public void onBatches(List<StoredBatch> batches) {
+        for (StoredBatch batch : batches) {
+            int at = oracle.recordsPosition(batch.baseOffset());
             require(
-                    at >= 0 && oracle.records().get(at).equals(entry),
+                    at >= 0 && oracle.losses().isServedAs(oracle.records().get(at), batch),
                     Invariant.READS_ARE_COMMITTED_PREFIX,
                     "%s of group %d was given %s, but the committed log has %s",
                     reader,
                     oracle.groupId(),
-                    entry,
+                    batch,
                     at >= 0 ? oracle.records().get(at) : "nothing at that offset");
             require(
-                    entry.baseOffset() <= position && entry.nextOffset() > position,
+                    batch.baseOffset() <= position && batch.nextOffset() > position,
                     Invariant.READS_ARE_COMMITTED_PREFIX,
                     "%s of group %d expected offset %d and was given %s",
                     reader,
                     oracle.groupId(),
                     position,
-                    entry);
-            position = entry.nextOffset();
+                    batch);
+            position = batch.nextOffset();
         }
     }
 

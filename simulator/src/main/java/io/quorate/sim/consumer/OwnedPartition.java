@@ -3,6 +3,8 @@ package io.quorate.sim.consumer;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.api.Slice;
 import io.quorate.node.api.GroupMembers.Assigned;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
@@ -14,7 +16,6 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.check.GroupOracle;
 import io.quorate.sim.check.ReadChecker;
 import io.quorate.sim.coverage.RareState;
@@ -152,9 +153,9 @@ final class OwnedPartition {
         }
 
         @Override
-        public void onEntries(List<LogEntry> entries, Marks marks) {
-            List<LogEntry> received = List.copyOf(entries);
-            advance(() -> reader.onEntries(received));
+        public void onSlice(Slice slice) {
+            List<StoredBatch> received = List.copyOf(slice.batches());
+            advance(() -> reader.onBatches(received));
         }
 
         @Override

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.replication.group.GroupName;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.coverage.RareState;
@@ -160,7 +160,7 @@ final class ClusterClients {
             return !committed.isEmpty();
         });
         SortedMap<Long, Payload> promised = clients.history().promised();
-        List<LogEntry> log = List.of();
+        List<StoredBatch> log = List.of();
         for (NodeId holder : replicasOf(clients.partition())) {
             log = clients.readAll(cluster, List.of(cluster.nodeOf(holder)));
             clients.history().checkKept(promised, log);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.partition.LossMarker;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
@@ -48,7 +48,7 @@ final class GroupReader {
                 node -> clients.read(node, from, 0, ReadConsistency.LEADER, result -> {
                     if (result.isRefusedAs(Refusal.Reason.TRIMMED)) {
                         read(new ReadSpec.From.Earliest());
-                    } else if (result instanceof Result.Ok<List<LogEntry>> entries
+                    } else if (result instanceof Result.Ok<List<StoredBatch>> entries
                             && !entries.value().isEmpty()) {
                         entries.value().forEach(entry -> processed.add(entry.payload()));
                         commit(entries.value().get(entries.value().size() - 1));
@@ -56,9 +56,9 @@ final class GroupReader {
                 }));
     }
 
-    private void commit(LogEntry last) {
+    private void commit(StoredBatch last) {
         OffsetApi.Offset offset = new OffsetApi.Offset(
-                clients.partition(), last.nextOffset(), commitsGeneration ? (int) last.term() : OffsetApi.NO_EPOCH, "");
+                clients.partition(), last.nextOffset(), commitsGeneration ? (int) last.generation() : OffsetApi.NO_EPOCH, "");
         atCoordinator(offsets -> offsets.replace(group, OffsetApi.Sender.NO_MEMBER, List.of(offset), answer -> {}));
     }
 
@@ -83,8 +83,8 @@ final class GroupReader {
     }
 
     /** @param log read after the offset was fetched */
-    void check(long committed, List<LogEntry> log) {
-        for (LogEntry entry : log) {
+    void check(long committed, List<StoredBatch> log) {
+        for (StoredBatch entry : log) {
             Violation.require(
                     entry.baseOffset() >= committed || processed.contains(entry.payload()) || LossMarker.isOne(entry),
                     Invariant.EVERY_RECORD_IS_CONSUMED,

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.api.Slice;
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Marks;
@@ -14,7 +16,6 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.Prng;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
@@ -42,7 +43,7 @@ final class PartitionClients {
     private final PartitionHistory history;
 
     /** The batches that the reader has got, from offset 0 on. */
-    private final List<LogEntry> seen = new ArrayList<>();
+    private final List<StoredBatch> seen = new ArrayList<>();
 
     private long acknowledged;
     private long producerId;
@@ -117,7 +118,7 @@ final class PartitionClients {
     void read(NodeApi node) {
         int before = seen.size();
         read(node, position(), 0, ReadConsistency.LOCAL, result -> {
-            if (result instanceof Result.Ok<List<LogEntry>> more && seen.size() == before) {
+            if (result instanceof Result.Ok<List<StoredBatch>> more && seen.size() == before) {
                 seen.addAll(more.value());
             }
         });
@@ -125,8 +126,8 @@ final class PartitionClients {
 
     /** Where the reader goes on. */
     private ReadSpec.From position() {
-        LogEntry last = seen.isEmpty() ? null : seen.get(seen.size() - 1);
-        return last == null ? new ReadSpec.From.Earliest() : new ReadSpec.From.Offset(last.nextOffset(), last.term());
+        StoredBatch last = seen.isEmpty() ? null : seen.get(seen.size() - 1);
+        return last == null ? new ReadSpec.From.Earliest() : new ReadSpec.From.Offset(last.nextOffset(), last.generation());
     }
 
     /** @param maxRecords 0 for all */
@@ -135,8 +136,8 @@ final class PartitionClients {
             ReadSpec.From from,
             long maxRecords,
             ReadConsistency consistency,
-            Consumer<Result<List<LogEntry>>> answer) {
-        List<LogEntry> all = new ArrayList<>();
+            Consumer<Result<List<StoredBatch>>> answer) {
+        List<StoredBatch> all = new ArrayList<>();
         ReadSink sink = new ReadSink() {
             @Override
             public boolean isReady() {
@@ -144,9 +145,9 @@ final class PartitionClients {
             }
 
             @Override
-            public void onEntries(List<LogEntry> entries, Marks marks) {
-                entries.forEach(history::onRead);
-                all.addAll(entries);
+            public void onSlice(Slice slice) {
+                slice.batches().forEach(history::onRead);
+                all.addAll(slice.batches());
             }
 
             @Override
@@ -169,17 +170,17 @@ final class PartitionClients {
     }
 
     /** Returns the whole log, as the first of these nodes serves it. */
-    List<LogEntry> readAll(UncheckedCluster cluster, List<UncheckedNode> nodes) {
-        Result<List<LogEntry>> all = ask(cluster, nodes, new ReadSpec.From.Earliest());
-        if (all instanceof Result.Ok<List<LogEntry>> log) {
+    List<StoredBatch> readAll(UncheckedCluster cluster, List<UncheckedNode> nodes) {
+        Result<List<StoredBatch>> all = ask(cluster, nodes, new ReadSpec.From.Earliest());
+        if (all instanceof Result.Ok<List<StoredBatch>> log) {
             return log.value();
         }
         throw Violation.of(Invariant.CONVERGENCE, "%s cannot be read: %s", partition, all);
     }
 
     /** Returns the first linearizable answer that is about the position, and not about the replica. */
-    private Result<List<LogEntry>> ask(UncheckedCluster cluster, List<UncheckedNode> nodes, ReadSpec.From from) {
-        List<Result<List<LogEntry>>> answers = new ArrayList<>();
+    private Result<List<StoredBatch>> ask(UncheckedCluster cluster, List<UncheckedNode> nodes, ReadSpec.From from) {
+        List<Result<List<StoredBatch>>> answers = new ArrayList<>();
         cluster.await(
                 "a read of " + partition + " at "
                         + nodes.stream().map(UncheckedNode::id).toList(),
@@ -203,10 +204,10 @@ final class PartitionClients {
      *
      * @return whether it was told that history has changed
      */
-    boolean checkReader(UncheckedCluster cluster, List<LogEntry> log) {
-        Result<List<LogEntry>> resumed = ask(cluster, cluster.nodes, position());
+    boolean checkReader(UncheckedCluster cluster, List<StoredBatch> log) {
+        Result<List<StoredBatch>> resumed = ask(cluster, cluster.nodes, position());
         boolean isWarned = resumed.isRefusedAs(Reason.HISTORY_CHANGED);
-        Map<Long, LogEntry> stored = new TreeMap<>();
+        Map<Long, StoredBatch> stored = new TreeMap<>();
         log.forEach(entry -> stored.put(entry.baseOffset(), entry));
         long first = log.isEmpty() ? 0 : log.get(0).baseOffset();
         // An empty record in the place of a damaged one says by itself what has happened.

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.replication.partition.LossMarker;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
@@ -43,12 +43,12 @@ final class PartitionHistory {
         promised.put(offset, batch);
     }
 
-    void onRead(LogEntry entry) {
+    void onRead(StoredBatch entry) {
         if (LossMarker.isOne(entry)) {
             Violation.require(
                     isDamaged, Invariant.GIVEN_UP_ONLY_WHEN_LOST, "%s has given up records without damage", partition);
         } else {
-            onServed(entry.baseOffset(), entry.term(), entry.payload());
+            onServed(entry.baseOffset(), entry.generation(), entry.payload());
         }
     }
 
@@ -113,8 +113,8 @@ final class PartitionHistory {
      *
      * @param before the promised records from before the log was read
      */
-    int checkKept(SortedMap<Long, Payload> before, List<LogEntry> log) {
-        SortedMap<Long, LogEntry> stored = new TreeMap<>();
+    int checkKept(SortedMap<Long, Payload> before, List<StoredBatch> log) {
+        SortedMap<Long, StoredBatch> stored = new TreeMap<>();
         log.forEach(entry -> stored.put(entry.baseOffset(), entry));
         // The records that it has are compared when they are read.
         before.tailMap(trimmedBelow)

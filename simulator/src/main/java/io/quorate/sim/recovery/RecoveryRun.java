@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
+import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
@@ -11,7 +12,6 @@ import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Recovery;
 import io.quorate.raft.Prng;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
@@ -303,7 +303,7 @@ public final class RecoveryRun {
 
     private void check(PartitionClients partition) {
         SortedMap<Long, Payload> promised = partition.history().promised();
-        List<LogEntry> log = partition.readAll(cluster, nodes);
+        List<StoredBatch> log = partition.readAll(cluster, nodes);
         if (partition.history().checkKept(promised, log) > 0) {
             sightings.add(Sighting.SAFE_RECORD);
         }

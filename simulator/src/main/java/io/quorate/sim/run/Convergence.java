@@ -3,6 +3,7 @@ package io.quorate.sim.run;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.api.Slice;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.TopicView;
@@ -322,10 +323,10 @@ final class Convergence {
         }
 
         @Override
-        public void onEntries(List<LogEntry> entries, Marks marks) {
+        public void onSlice(Slice slice) {
             // A late trim may have raised the low-water mark since these entries were read.
-            begin(Math.min(marks.lowWatermark(), entries.get(0).baseOffset()));
-            reader.onEntries(entries);
+            begin(Math.min(slice.marks().lowWatermark(), slice.batches().get(0).baseOffset()));
+            reader.onBatches(slice.batches());
         }
 
         @Override

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.user;
 
+import io.quorate.node.api.Slice;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
@@ -122,10 +123,10 @@ final class UserReader {
         }
 
         @Override
-        public void onBatches(List<LogEntry> entries, long sizeBytes, Marks marks) {
+        public void onSlice(Slice slice) {
             stream.onServed();
-            clients.verdict().judge(() -> checker.orElseThrow().onEntries(entries));
-            entries.forEach(
+            clients.verdict().judge(() -> checker.orElseThrow().onBatches(slice.batches()));
+            slice.batches().forEach(
                     entry -> quota.onBatch(stream.port().node(), entry.payload().size()));
         }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.workload;
 
+import io.quorate.node.api.Slice;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadConsistency;
@@ -119,18 +120,18 @@ final class ReplicaBrowser {
         }
 
         @Override
-        public void onEntries(List<LogEntry> entries, Marks marks) {
+        public void onSlice(Slice slice) {
             deliveriesLeft--;
             if (checker == null) {
                 checker = new ReadChecker(
                         clients.checker().oracle(partition.groupId()),
                         "a short read of " + partition.name(),
-                        entries.get(0).baseOffset());
+                        slice.batches().get(0).baseOffset());
             }
             ReadChecker reader = checker;
             clients.verdict().judge(() -> {
-                reader.onEntries(entries);
-                reader.onHighWatermark(marks.highWatermark());
+                reader.onBatches(slice.batches());
+                reader.onHighWatermark(slice.marks().highWatermark());
             });
             if (deliveriesLeft == 0) {
                 port.reply(() -> port.send(door -> close()));

@@ -3,6 +3,7 @@ package io.quorate.sim.workload;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.api.Slice;
 import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.Marks;
@@ -160,7 +161,7 @@ final class SessionReader {
         }
 
         @Override
-        public void onBegin(long startOffset, long endOffset) {
+        public void onBegin(long startOffset) {
             records = new ReadChecker(clients.checker().oracle(partition.groupId()), "a session", startOffset);
             clients.verdict()
                     .require(
@@ -177,9 +178,9 @@ final class SessionReader {
         }
 
         @Override
-        public void onEntries(List<LogEntry> entries, Marks marks) {
-            clients.verdict().judge(() -> requireNonNull(records).onEntries(entries));
-            onMarks(marks);
+        public void onSlice(Slice slice) {
+            clients.verdict().judge(() -> requireNonNull(records).onBatches(slice.batches()));
+            onMarks(slice.marks());
         }
 
         @Override

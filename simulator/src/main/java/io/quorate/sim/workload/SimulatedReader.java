@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.workload;
 
+import io.quorate.node.api.Slice;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadConsistency;
@@ -155,18 +156,18 @@ final class SimulatedReader {
         }
 
         @Override
-        public void onEntries(List<LogEntry> entries, Marks marks) {
+        public void onSlice(Slice slice) {
             requireActive();
             if (this != current) {
                 return;
             }
             clients.verdict()
                     .require(
-                            !consistency.isLinearizable() || entries.get(0).nextOffset() > trimmedBefore,
+                            !consistency.isLinearizable() || slice.batches().get(0).nextOffset() > trimmedBefore,
                             Invariant.READS_ARE_COMMITTED_PREFIX,
-                            () -> name + " was given " + entries.get(0) + " after a trim to " + trimmedBefore);
-            clients.verdict().judge(() -> checker.onEntries(entries));
-            judgeEnd(marks);
+                            () -> name + " was given " + slice.batches().get(0) + " after a trim to " + trimmedBefore);
+            clients.verdict().judge(() -> checker.onBatches(slice.batches()));
+            judgeEnd(slice.marks());
             credit--;
             if (credit <= 0) {
                 port.reply(() -> port.send(door -> refill()));

@@ -4,6 +4,8 @@ package io.quorate.sim.check;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.quorate.node.replication.partition.PartitionLog;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.raft.FollowerCause;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.EntryId;
@@ -139,7 +141,7 @@ class CheckerTest {
         checker.onAcknowledged(secondBatch, 1, 1, false);
         checker.onAcknowledged(firstBatch, 0, 2, true);
         ReadChecker reader = new ReadChecker(checker.oracle(GROUP), "reader", 0);
-        reader.onEntries(List.of(first, second));
+        reader.onBatches(batchesOf(first, second));
         reader.onHighWatermark(2);
 
         assertEquals(2, checker.history().acknowledged());
@@ -286,17 +288,17 @@ class CheckerTest {
         }));
         stories.put("a read of an uncommitted batch", new WrongHistory(Invariant.READS_ARE_COMMITTED_PREFIX, () -> {
             apply(N1, noOp, first);
-            new ReadChecker(checker.oracle(GROUP), "reader", 0).onEntries(List.of(first, second));
+            new ReadChecker(checker.oracle(GROUP), "reader", 0).onBatches(batchesOf(first, second));
         }));
         stories.put("a read with a gap", new WrongHistory(Invariant.READS_ARE_COMMITTED_PREFIX, () -> {
             apply(N1, noOp, first, second);
-            new ReadChecker(checker.oracle(GROUP), "reader", 0).onEntries(List.of(second));
+            new ReadChecker(checker.oracle(GROUP), "reader", 0).onBatches(batchesOf(second));
         }));
         stories.put("a read that repeats a batch", new WrongHistory(Invariant.READS_ARE_COMMITTED_PREFIX, () -> {
             apply(N1, noOp, first, second);
             ReadChecker reader = new ReadChecker(checker.oracle(GROUP), "reader", 0);
-            reader.onEntries(List.of(first, second));
-            reader.onEntries(List.of(second));
+            reader.onBatches(batchesOf(first, second));
+            reader.onBatches(batchesOf(second));
         }));
         stories.put(
                 "a high-water mark beyond the committed log",
@@ -305,5 +307,9 @@ class CheckerTest {
                     new ReadChecker(checker.oracle(GROUP), "reader", 0).onHighWatermark(2);
                 }));
         return stories;
+    }
+
+    private static List<StoredBatch> batchesOf(LogEntry... entries) {
+        return Stream.of(entries).map(PartitionLog::batchOf).toList();
     }
 }

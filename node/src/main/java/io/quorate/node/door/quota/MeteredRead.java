@@ -44,11 +44,7 @@ final class MeteredRead implements Tenant.ReadMeter {
     }
 
     @Override
-    public void onFetched(List<LogEntry> entries) {
-        long bytes = 0;
-        for (LogEntry entry : entries) {
-            bytes += entry.payload().size();
-        }
+    public void onFetched(long bytes) {
         bucket.take(bytes - prepaidBytes);
         prepaidBytes = 0;
     }

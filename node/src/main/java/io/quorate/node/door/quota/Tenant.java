@@ -45,8 +45,8 @@ public interface Tenant {
             return true;
         }
 
-        /** Reports the true size of the fetched entries. */
-        default void onFetched(List<LogEntry> entries) {}
+        /** Reports the true size of the fetched batches. */
+        default void onFetched(long bytes) {}
 
         default long maxChunkBytes() {
             return Long.MAX_VALUE;

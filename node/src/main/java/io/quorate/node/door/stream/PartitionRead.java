@@ -3,6 +3,8 @@ package io.quorate.node.door.stream;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
@@ -21,10 +23,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes on the entries of one read, as fast as the client takes them and its quota allows. {@link UnreadBudget} limits
+ * Passes on the batches of one read, as fast as the client takes them and its quota allows. {@link UnreadBudget} limits
  * the memory of all reads together. Event loop only.
  *
- * <p>Batches that the client can decode are sent as they are. Otherwise the read keeps the chunk of entries, and the
+ * <p>Batches that the client can decode are sent as they are. Otherwise the read keeps the slice, and the
  * decode thread makes one response of it at a time. A paused read thus holds stored bytes only, never decompressed ones.
  */
 public final class PartitionRead {
@@ -54,17 +56,13 @@ public final class PartitionRead {
             return false;
         }
 
-        /** Empty if the client takes these entries as they are stored. */
-        default Optional<Decoder> decoderFor(List<LogEntry> entries) {
+        /** Empty if the client takes these batches as they are stored. */
+        default Optional<Decoder> decoderFor(List<StoredBatch> batches) {
             return Optional.empty();
         }
 
-        /**
-         * The stored batches for one response. The first of a read may start before the offset asked for.
-         *
-         * @param sizeBytes the size of their payloads
-         */
-        void onBatches(List<LogEntry> entries, long sizeBytes, Marks marks);
+        /** The stored batches for one response. */
+        void onSlice(Slice slice);
 
         /** @param nextOffset the first offset that the client has not got yet */
         void onMarks(Marks marks, long nextOffset);
@@ -74,15 +72,11 @@ public final class PartitionRead {
         void onRefused(Refusal refusal);
     }
 
-    /** Entries that must be decoded for the client. */
-    private record Chunk(List<LogEntry> entries, long sizeBytes, Marks marks, Decoder decoder) {
+    /** Batches that must be decoded for the client. */
+    private record Chunk(Slice slice, long sizeBytes, Decoder decoder) {
         /** The size of response for which the read holds memory. */
         int responseBytes() {
             return (int) Math.max(MIN_DECODED_BYTES, Math.min(sizeBytes, MAX_RESPONSE_BYTES));
-        }
-
-        long nextOffset() {
-            return entries.get(entries.size() - 1).nextOffset();
         }
     }
 
@@ -100,7 +94,9 @@ public final class PartitionRead {
     /** The first offset that the client has not got yet. */
     private long nextOffset;
 
-    private long endOffset = Long.MAX_VALUE;
+    /** The partition counts only whole batches, so a read that is decoded ends by this count. */
+    private long remainingRecords;
+
     private @Nullable Chunk undecoded;
     private @Nullable Marks lastSent;
     private boolean ended;
@@ -117,6 +113,7 @@ public final class PartitionRead {
 
     void open(ReadSpec spec, Runnable releaseLane) {
         this.releaseLane = releaseLane;
+        remainingRecords = spec.recordLimit();
         streams.whenAllowed(permit, Operation.READ, partition, spec.freshness().session(), this::refuse, () -> {
             if (!ended) {
                 streams.api().read(partition, spec, sink).ifOkOrElse(opened -> session = opened, this::refuse);
@@ -173,31 +170,34 @@ public final class PartitionRead {
         }
     }
 
-    private void sendAsStored(List<LogEntry> entries, Marks marks) {
+    private void sendAsStored(Slice slice) {
+        List<StoredBatch> batches = slice.batches();
         int first = 0;
         long bytes = 0;
-        for (int i = 0; i < entries.size(); i++) {
-            if (bytes > 0 && bytes + entries.get(i).sizeBytes() > MAX_RESPONSE_BYTES) {
-                sendBatches(entries.subList(first, i), bytes, marks);
+        for (int i = 0; i < batches.size(); i++) {
+            StoredBatch batch = batches.get(i);
+            if (bytes > 0 && bytes + batch.sizeBytes() > MAX_RESPONSE_BYTES) {
+                send(new Slice(batches.subList(first, i), batch.baseOffset(), slice.marks()));
                 first = i;
                 bytes = 0;
             }
-            bytes += entries.get(i).payload().size();
-            nextOffset = entries.get(i).nextOffset();
+            bytes += batch.payload().size();
+            remainingRecords -= batch.recordsFrom(nextOffset);
         }
-        sendBatches(first == 0 ? entries : entries.subList(first, entries.size()), bytes, marks);
+        send(first == 0 ? slice : new Slice(batches.subList(first, batches.size()), slice.nextOffset(), slice.marks()));
     }
 
-    private void sendBatches(List<LogEntry> entries, long sizeBytes, Marks marks) {
+    private void send(Slice slice) {
+        nextOffset = slice.nextOffset();
         if (!ended) {
-            lastSent = marks;
-            outlet.onBatches(entries, sizeBytes, marks);
+            lastSent = slice.marks();
+            outlet.onSlice(slice);
         }
     }
 
     private void keep(@Nullable Chunk chunk) {
         undecoded = chunk;
-        // The entries count twice, because they are on the heap, which has less room than the sockets' memory.
+        // The batches count twice, because they are on the heap, which has less room than the sockets' memory.
         unread.hold(chunk == null ? 0 : 2 * chunk.sizeBytes() + chunk.responseBytes());
     }
 
@@ -225,12 +225,11 @@ public final class PartitionRead {
         }
     }
 
-    /** Takes the entries from the partition, and the responses from the decode thread. */
+    /** Takes the slices from the partition, and the responses from the decode thread. */
     private final class Sink implements ReadSink, DecodeTurns.Reader {
         @Override
-        public void onBegin(long start, long end) {
+        public void onBegin(long start) {
             nextOffset = start;
-            endOffset = end;
             outlet.onBegun(start);
         }
 
@@ -269,19 +268,20 @@ public final class PartitionRead {
         }
 
         @Override
-        public void onEntries(List<LogEntry> entries, Marks marks) {
+        public void onSlice(Slice slice) {
             permit.revokeIfStale();
             if (ended) {
                 return;
             }
-            meter.onFetched(entries);
-            Optional<Decoder> decoder = outlet.decoderFor(entries);
+            meter.onFetched(slice.payloadBytes());
+            Optional<Decoder> decoder = outlet.decoderFor(slice.batches());
             if (decoder.isPresent()) {
-                keep(new Chunk(
-                        entries, entries.stream().mapToLong(LogEntry::sizeBytes).sum(), marks, decoder.get()));
+                long sizeBytes =
+                        slice.batches().stream().mapToLong(StoredBatch::sizeBytes).sum();
+                keep(new Chunk(slice, sizeBytes, decoder.get()));
                 resume();
             } else {
-                sendAsStored(entries, marks);
+                sendAsStored(slice);
             }
             unread.cancelReservation();
         }
@@ -295,7 +295,7 @@ public final class PartitionRead {
         public Decoder.Job nextJob() {
             Chunk chunk = requireNonNull(undecoded);
             int roomBytes = unread.canSpare(MAX_RESPONSE_BYTES) ? MAX_RESPONSE_BYTES : chunk.responseBytes();
-            return new Decoder.Job(chunk.entries(), nextOffset, endOffset, (int) Math.min(roomBytes, maxChunkBytes()));
+            return new Decoder.Job(chunk.slice().batches(), nextOffset, chunk.slice().nextOffset(), remainingRecords, (int) Math.min(roomBytes, maxChunkBytes()));
         }
 
         @Override
@@ -311,12 +311,17 @@ public final class PartitionRead {
                 return;
             }
             nextOffset = decoded.nextOffset();
-            keep(nextOffset < Math.min(endOffset, chunk.nextOffset()) ? chunk : null);
+            remainingRecords -= decoded.recordCount();
+            keep(nextOffset < chunk.slice().nextOffset() ? chunk : null);
             // A sign of life may have carried newer marks than the chunk's, and marks must not go back.
-            Marks marks = currentMarks().orElse(chunk.marks());
+            Marks marks = currentMarks().orElse(chunk.slice().marks());
             lastSent = marks;
             decoded.send().accept(marks);
-            resume();
+            if (remainingRecords > 0) {
+                resume();
+            } else {
+                onEnd(marks);
+            }
         }
 
         @Override

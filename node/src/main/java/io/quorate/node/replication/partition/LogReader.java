@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.replication.partition.PartitionLog.Place;
+import io.quorate.node.replication.partition.PartitionLog.Chunk;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.ShortageException;
@@ -34,18 +39,13 @@ import org.slf4j.LoggerFactory;
 /**
  * One read of a partition. It delivers applied batches to its sink as fast as the sink takes them. Event loop only.
  *
- * <p>Recent entries come from the memory of the Raft core. The read thread gets older ones from the disk, one chunk at
- * a time. A chunk is read only if the sink is ready, has room, and it is this reader's turn. So all readers of a node
- * together hold only a few chunks.
+ * <p>It asks the {@link PartitionLog} for one chunk at a time, and only if the sink is ready and has room.
  *
  * <p>Chunks start small and grow with the bytes that the sink has taken, so a reader that soon pauses holds little.
  * Each task of the loop delivers one chunk, so a fast sink does not keep others waiting.
  */
 final class LogReader implements ReadSession {
     private static final Logger LOG = LoggerFactory.getLogger(LogReader.class);
-
-    /** Largest size of a chunk, in {@code LogEntry.sizeBytes()}. A chunk always has at least one entry. */
-    static final int CHUNK_BYTES = 512 << 10;
 
     /** Size of the first chunks, until the sink has taken more than it could just have buffered. */
     static final int FIRST_CHUNK_BYTES = 32 << 10;
@@ -63,24 +63,22 @@ final class LogReader implements ReadSession {
     }
 
     private final GuardedLoop loop;
-    private final Executor readExecutor;
-    private final ReadTurns readTurns;
     private final DiskWatch disk;
     private final PartitionReplica partition;
     private final PartitionReads reads;
-    private final RaftCore core;
+    private final PartitionLog log;
     private final ReadSpec spec;
     private final ReadSink sink;
     private final Runnable resume = this::resume;
     private State state = State.NEW;
-    private long startOffset;
+    private Place next = new Place(0);
+
     /** The offset at which the read ends, exclusive. */
     private long endOffset;
 
-    /** The next index to deliver. It is 0 until the start offset is located. */
-    private long nextIndex;
+    /** The read ends when it has delivered this many more records. */
+    private long remainingRecords;
 
-    private long nextOffset;
     private long toldHighWatermark = -1;
     private long takenBytes;
 
@@ -99,20 +97,16 @@ final class LogReader implements ReadSession {
 
     LogReader(
             GuardedLoop loop,
-            Executor readExecutor,
-            ReadTurns readTurns,
             DiskWatch disk,
             PartitionReplica partition,
             PartitionReads reads,
             ReadSpec spec,
             ReadSink sink) {
         this.loop = loop;
-        this.readExecutor = readExecutor;
-        this.readTurns = readTurns;
         this.disk = disk;
         this.partition = partition;
         this.reads = reads;
-        this.core = partition.replica().core();
+        this.log = partition.log();
         this.spec = spec;
         this.sink = sink;
     }
@@ -120,9 +114,9 @@ final class LogReader implements ReadSession {
     /** Sets the start and end of the read from the current marks. Returns a refusal if the start is out of range. */
     Optional<Refusal> begin(OptionalLong stalenessMillis) {
         stalenessAtBegin = stalenessMillis;
-        long lowWatermark = partition.log().startOffset();
+        long lowWatermark = log.startOffset();
         long highWatermark = partition.machine().nextOffset();
-        startOffset = startOf(spec.from(), lowWatermark, highWatermark);
+        long startOffset = startOf(spec.from());
         // Offsets are unsigned on the wire, so a negative one is beyond the end of any log.
         if (startOffset < 0 || startOffset > highWatermark) {
             return Optional.of(PartitionRefusals.beyondTail(partition.name(), startOffset, highWatermark));
@@ -135,33 +129,29 @@ final class LogReader implements ReadSession {
             bound = Long.MAX_VALUE;
         }
         if (!spec.follow()) {
-            // A read that does not follow ends at the current high-water mark, even if writers never pause.
-            bound = Math.min(bound, highWatermark);
+            // A read that does not follow ends where the log ends now, even if writers never pause.
+            bound = Math.min(bound, log.endOffset());
         }
-        if (spec.maxRecords() > 0 && spec.maxRecords() < bound - startOffset) {
-            bound = startOffset + spec.maxRecords();
-        }
-        nextOffset = startOffset;
+        next = new Place(startOffset);
         endOffset = bound;
-        long newest = partition.replica().appliedIndex();
-        expectedBytes =
-                newest >= Math.max(1, core.tailStart()) ? core.tailEntry(newest).sizeBytes() : FIRST_CHUNK_BYTES;
+        remainingRecords = spec.recordLimit();
+        expectedBytes = log.newestBytes().orElse(FIRST_CHUNK_BYTES);
         // The client may have cancelled the read while it waited.
         if (state == State.NEW) {
             state = State.READING;
             if (spec.follow() && spec.freshness().isBounded()) {
                 boundTimer = loop.schedule(0, this::keepWithinBound);
             }
-            tell(() -> sink.onBegin(startOffset, endOffset));
+            tell(() -> sink.onBegin(startOffset));
         }
         return Optional.empty();
     }
 
-    private static long startOf(ReadSpec.From from, long lowWatermark, long highWatermark) {
+    private long startOf(ReadSpec.From from) {
         if (from instanceof ReadSpec.From.Offset at) {
             return at.offset();
         }
-        return from instanceof ReadSpec.From.Earliest ? lowWatermark : highWatermark;
+        return from instanceof ReadSpec.From.Earliest ? log.startOffset() : log.endOffset();
     }
 
     /** Renews the proof in time, and ends the read when the proof has run out. */
@@ -220,34 +210,37 @@ final class LogReader implements ReadSession {
             return;
         }
         partition.replica().noteReader();
-        long applied = partition.replica().appliedIndex();
-        long lowWatermark = partition.log().startOffset();
-        // Entries before the first kept index hold no kept records, so they can be skipped.
-        nextIndex = nextIndex == 0 ? 0 : Math.max(nextIndex, partition.log().keepFromIndex());
-        if (nextOffset < lowWatermark) {
-            refuse(PartitionRefusals.trimmed(partition.name(), nextOffset, lowWatermark));
-        } else if (nextOffset >= endOffset) {
+        long lowWatermark = log.startOffset();
+        if (next.offset() < lowWatermark) {
+            refuse(PartitionRefusals.trimmed(partition.name(), next.offset(), lowWatermark));
+        } else if (next.offset() >= endOffset || remainingRecords <= 0) {
             end();
-        } else if (nextIndex == 0) {
-            locate(applied);
-        } else if (nextIndex > applied) {
+        } else if (next.offset() >= log.endOffset()) {
             await();
-        } else if (nextIndex >= core.tailStart()) {
-            handOverIfThereIsRoom(fromMemory(core, nextIndex, applied, chunkBytes()));
-        } else if (hasRoomFor(Math.max(expectedBytes, chunkBytes())) && readTurns.begin(resume)) {
-            long from = nextIndex;
-            long to = Math.min(applied, core.tailStart() - 1);
-            int chunkBytes = chunkBytes();
-            LogStore log = partition.replica().store();
-            // A deletion that runs meanwhile ends before keepFromIndex. A later one waits for this read.
-            Supplier<List<LogEntry>> chunk = ParallelExecutor.ahead(readExecutor, () -> log.read(from, to, chunkBytes));
-            offload(same -> chunk.get(), this::handOverIfThereIsRoom, readTurns::end);
+        } else {
+            readChunk();
+        }
+    }
+
+    private void readChunk() {
+        Chunk recent = log.readAtOnce(next, chunkBytes());
+        if (recent != null) {
+            handOverIfThereIsRoom(recent);
+        } else if (hasRoomFor(Math.max(expectedBytes, chunkBytes()))) {
+            busy = log.read(next, chunkBytes(), resume, this::onRead);
+        }
+    }
+
+    private void onRead(Result<Chunk> read) {
+        busy = false;
+        if (state != State.ENDED) {
+            read.ifOkOrElse(this::handOverIfThereIsRoom, this::refuse);
         }
     }
 
     private int chunkBytes() {
-        long grown = Math.max(FIRST_CHUNK_BYTES, Math.min(takenBytes / GROWTH_PART, CHUNK_BYTES));
-        return (int) Math.min(sink.wantsFullChunks() ? CHUNK_BYTES : grown, sink.maxChunkBytes());
+        long grown = Math.max(FIRST_CHUNK_BYTES, Math.min(takenBytes / GROWTH_PART, PartitionLog.CHUNK_BYTES));
+        return (int) Math.min(sink.wantsFullChunks() ? PartitionLog.CHUNK_BYTES : grown, sink.maxChunkBytes());
     }
 
     /**
@@ -269,7 +262,7 @@ final class LogReader implements ReadSession {
         state = State.ENDED;
         boundTimer.cancel();
         reads.forget(this);
-        readTurns.forget(resume);
+        log.forget(resume);
     }
 
     void refuse(Refusal refusal) {
@@ -279,84 +272,27 @@ final class LogReader implements ReadSession {
         }
     }
 
-    private void locate(long applied) {
-        if (startOffset == partition.machine().nextOffset()) {
-            nextIndex = applied + 1;
-            resume();
-            return;
-        }
-        long first = Math.max(1, core.tailStart());
-        if (first <= applied && core.tailEntry(first).baseOffset() <= startOffset) {
-            nextIndex = lastIndexNotAbove(core, startOffset, first, applied);
-            resume();
-            return;
-        }
-        offload(
-                log -> log.indexOfOffset(startOffset),
-                found -> {
-                    nextIndex = found;
-                    resume();
-                },
-                () -> {});
-    }
-
-    /** Finds the entry in memory that holds {@code offset}: the last one whose base offset is not above it. */
-    static long lastIndexNotAbove(RaftCore core, long offset, long first, long last) {
-        long low = first;
-        long high = last;
-        while (low < high) {
-            long middle = low + (high - low + 1) / 2;
-            if (core.tailEntry(middle).baseOffset() <= offset) {
-                low = middle;
-            } else {
-                high = middle - 1;
-            }
-        }
-        return low;
-    }
-
-    /** Returns a chunk of the entries that the core has in memory. Both indexes are inclusive. */
-    static List<LogEntry> fromMemory(RaftCore core, long from, long to, int chunkBytes) {
-        List<LogEntry> entries = new ArrayList<>();
-        long bytes = 0;
-        for (long index = from; index <= to; index++) {
-            LogEntry entry = core.tailEntry(index);
-            bytes += entry.sizeBytes();
-            if (!entries.isEmpty() && bytes > chunkBytes) {
-                break;
-            }
-            entries.add(entry);
-        }
-        return entries;
-    }
-
-    /** If the sink has no room, the entries are dropped and read again later, so they take no memory meanwhile. */
-    private void handOverIfThereIsRoom(List<LogEntry> entries) {
-        long bytes = 0;
-        for (LogEntry entry : entries) {
-            bytes += entry.sizeBytes();
-        }
-        expectedBytes = bytes;
-        if (hasRoomFor(bytes)) {
-            takenBytes += bytes;
-            handOver(entries);
+    /** If the sink has no room, the chunk is dropped and read again later, so it takes no memory meanwhile. */
+    private void handOverIfThereIsRoom(Chunk chunk) {
+        expectedBytes = chunk.sizeBytes();
+        if (hasRoomFor(chunk.sizeBytes())) {
+            takenBytes += chunk.sizeBytes();
+            handOver(chunk);
         }
     }
 
-    private void handOver(List<LogEntry> entries) {
-        List<LogEntry> batches = new ArrayList<>(entries.size());
-        for (LogEntry entry : entries) {
-            nextIndex = entry.index() + 1;
-            if (entry.type() == EntryType.RECORDS && entry.nextOffset() > startOffset) {
-                if (entry.baseOffset() >= endOffset) {
-                    break;
-                }
-                batches.add(entry);
-                nextOffset = entry.nextOffset();
-            }
+    private void handOver(Chunk chunk) {
+        long from = next.offset();
+        List<StoredBatch> all = chunk.batches();
+        int count = 0;
+        while (count < all.size() && remainingRecords > 0 && all.get(count).baseOffset() < endOffset) {
+            remainingRecords -= all.get(count++).recordsFrom(from);
         }
-        if (!batches.isEmpty()) {
-            respond(marks -> sink.onEntries(batches, marks));
+        next = remainingRecords > 0 ? chunk.next() : new Place(all.get(count - 1).nextOffset());
+        long reached = Math.min(next.offset(), endOffset);
+        if (reached > from) {
+            List<StoredBatch> batches = count == all.size() ? all : List.copyOf(all.subList(0, count));
+            respond(marks -> sink.onSlice(new Slice(batches, reached, marks)));
         }
         loop.execute(resume);
     }
@@ -380,47 +316,6 @@ final class LogReader implements ReadSession {
             cancel();
             sink.onEnd(marks);
         });
-    }
-
-    /** @param last runs at the end, whether the read succeeded or failed */
-    private <T> void offload(Function<LogStore, T> read, Consumer<T> then, Runnable last) {
-        busy = true;
-        partition
-                .replica()
-                .access()
-                .offload(
-                        readExecutor,
-                        read,
-                        found -> {
-                            busy = false;
-                            if (state != State.ENDED) {
-                                then.accept(found);
-                            }
-                            last.run();
-                        },
-                        fault -> {
-                            onReadFailed(fault);
-                            last.run();
-                        });
-    }
-
-    /**
-     * Retries later if no file could be opened. Damage is never skipped: the reader is refused with the reason, and the
-     * replica is repaired (promise P8).
-     */
-    private void onReadFailed(StorageException fault) {
-        if (fault instanceof ShortageException) {
-            partition.replica().health().afterShortage(() -> {
-                busy = false;
-                resume();
-            });
-            return;
-        }
-        busy = false;
-        if (fault instanceof CorruptLogException) {
-            refuse(PartitionRefusals.corruptReplica(partition.name(), String.valueOf(fault.getMessage())));
-        }
-        partition.replica().health().onReadFailed(fault);
     }
 
     private boolean ready() {

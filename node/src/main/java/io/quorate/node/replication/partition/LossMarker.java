@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.LostEntry;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
@@ -43,8 +44,11 @@ public final class LossMarker {
 
     /** Whether the entry stands for lost records. */
     public static boolean isOne(LogEntry entry) {
-        return entry.type() == EntryType.RECORDS
-                && entry.payload().equals(records(entry.recordCount(), entry.timestampMillis()));
+        return entry.type() == EntryType.RECORDS && isOne(PartitionLog.batchOf(entry));
+    }
+
+    public static boolean isOne(StoredBatch batch) {
+        return batch.payload().equals(records(batch.recordCount(), batch.appendTimeMillis()));
     }
 
     private static Payload records(int count, long timestampMillis) {

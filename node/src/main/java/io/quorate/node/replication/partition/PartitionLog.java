@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import java.util.function.Supplier;
+import java.util.OptionalInt;
+import java.util.ArrayList;
+import io.quorate.node.seam.ParallelExecutor;
+import io.quorate.node.replication.disk.ReadTurns;
+import io.quorate.logstore.ShortageException;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Breaks;
@@ -31,13 +38,37 @@ import org.jspecify.annotations.Nullable;
  * <p>The read thread does the work on the disk. That thread also deletes segments, so an entry cannot vanish between two
  * steps of one task. A read that fails is refused with the reason, and the replica hears of the fault. So damage is
  * never skipped, and is repaired (promise P8).
+ *
+ * <p>Batches are read from the disk in <em>turns</em>, so all readers of a node together hold only a few chunks. A
+ * method that needs a turn returns false if there is none. It then runs {@code onTurn} when the caller may try again.
  */
 public class PartitionLog {
+    /** Largest size of a chunk, in {@link StoredBatch#sizeBytes}. A chunk has one batch even if that is larger. */
+    static final int CHUNK_BYTES = 512 << 10;
+
     /**
      * The first record that is kept stands in for a trimmed break, which may lie far before it. A consumer may have
      * committed that record at once, and its coordinator's clock may be behind by this much.
      */
     private static final long SKEW_MILLIS = 5_000;
+
+    /**
+     * Where a read goes on.
+     *
+     * @param index spares the search for the offset; 0 if unknown. It means nothing to a reader
+     */
+    record Place(long offset, long index) {
+        Place(long offset) {
+            this(offset, 0);
+        }
+    }
+
+    /**
+     * The batches up to the next place. The first one may start before the offset that was asked for.
+     *
+     * @param sizeBytes of all that was read for them
+     */
+    record Chunk(List<StoredBatch> batches, Place next, long sizeBytes) {}
 
     /** The committed records of one generation, and the times of its first and last entry. */
     public record Generation(long generation, long firstOffset, long nextOffset, long firstMillis, long lastMillis) {}
@@ -55,6 +86,7 @@ public class PartitionLog {
 
     private final Replica replica;
     private final PartitionStateMachine machine;
+    private final ReadTurns turns;
 
     /** The start of the log on this disk when the replica was last opened, repaired or restored from a snapshot. */
     private long heldFromOffset;
@@ -64,6 +96,7 @@ public class PartitionLog {
     public PartitionLog(Replica replica, PartitionStateMachine machine) {
         this.replica = replica;
         this.machine = machine;
+        this.turns = replica.context().readTurns();
         noteBeginning();
     }
 
@@ -94,8 +127,180 @@ public class PartitionLog {
     }
 
     /** First index that is on this disk and not trimmed. */
-    long keepFromIndex() {
+    private long keepFromIndex() {
         return Math.max(machine.keepFromIndex(), heldFromIndex);
+    }
+
+    // ---- batches
+
+    /** The batch of an entry with records, as it was appended. */
+    public static StoredBatch batchOf(LogEntry entry) {
+        return new StoredBatch(
+                entry.baseOffset(),
+                entry.nextOffset(),
+                entry.recordCount(),
+                entry.term(),
+                entry.timestampMillis(),
+                entry.payload());
+    }
+
+    /** The part of an appended batch that readers get; null if they get none of it. Any thread. */
+    protected @Nullable StoredBatch visiblePart(StoredBatch appended) {
+        return appended;
+    }
+
+    /** Whether {@link #visiblePart} may leave anything out. */
+    protected boolean mayHaveHoles() {
+        return false;
+    }
+
+    /** The size of the newest applied entry, if it is in memory. */
+    OptionalInt newestBytes() {
+        long newest = replica.appliedIndex();
+        return newest >= Math.max(1, replica.core().tailStart())
+                ? OptionalInt.of(replica.core().tailEntry(newest).sizeBytes())
+                : OptionalInt.empty();
+    }
+
+    /**
+     * Returns a chunk if that needs no disk, and otherwise null.
+     *
+     * @param from at or after the start, and before the end
+     */
+    @Nullable
+    Chunk readAtOnce(Place from, int maxBytes) {
+        List<LogEntry> recent = recentEntries(from, maxBytes);
+        return recent == null ? null : chunkOf(from, recent);
+    }
+
+    /** Reads a chunk in a turn. A shortage of files is no fault: after a pause, the answer has got no further. */
+    boolean read(Place from, int maxBytes, Runnable onTurn, Consumer<Result<Chunk>> answer) {
+        return inTurn(
+                from,
+                maxBytes,
+                onTurn,
+                entries -> new Result.Ok<>(chunkOf(from, entries)),
+                answer,
+                fault -> {
+                    if (fault instanceof ShortageException) {
+                        Chunk nothing = new Chunk(List.of(), from, 0);
+                        replica.health().afterShortage(() -> answer.accept(new Result.Ok<>(nothing)));
+                    } else {
+                        refuse(fault, answer);
+                    }
+                });
+    }
+
+    /** Reads a chunk in a turn, and lets the read thread work on it. An exception in the work fails the replica. */
+    <T> boolean scan(long offset, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
+        Place from = new Place(offset);
+        return inTurn(
+                from,
+                CHUNK_BYTES,
+                onTurn,
+                entries -> work.apply(chunkOf(from, entries)),
+                answer,
+                fault -> refuse(fault, answer));
+    }
+
+    /** Like {@link #scan}, for the one batch that was appended with this offset, whatever readers get of it. */
+    <T> boolean scanAppended(
+            long offset, Runnable onTurn, Function<StoredBatch, Result<T>> work, Consumer<Result<T>> answer) {
+        return inTurn(
+                new Place(offset),
+                0,
+                onTurn,
+                entries -> work.apply(batchOf(entries.get(0))),
+                answer,
+                fault -> refuse(fault, answer));
+    }
+
+    /** The batch that was appended with this offset, even if it is not committed; empty unless it is in memory. */
+    Optional<StoredBatch> recentlyAppended(long offset) {
+        return Optional.ofNullable(inMemory(offset)).map(PartitionLog::batchOf);
+    }
+
+    /** Stops waiting for a turn. */
+    void forget(Runnable onTurn) {
+        turns.forget(onTurn);
+    }
+
+    private Chunk chunkOf(Place from, List<LogEntry> entries) {
+        List<StoredBatch> batches = new ArrayList<>(entries.size());
+        long sizeBytes = 0;
+        for (LogEntry entry : entries) {
+            sizeBytes += entry.sizeBytes();
+            StoredBatch batch = entry.type() == EntryType.RECORDS ? visiblePart(batchOf(entry)) : null;
+            if (batch != null && batch.nextOffset() > from.offset()) {
+                batches.add(batch);
+            }
+        }
+        LogEntry last = entries.get(entries.size() - 1);
+        return new Chunk(batches, new Place(last.nextOffset(), last.index() + 1), sizeBytes);
+    }
+
+    /** The turn lasts until the answer has been taken, because it limits the memory of chunks that are under way. */
+    private <T> boolean inTurn(
+            Place from,
+            int maxBytes,
+            Runnable onTurn,
+            Function<List<LogEntry>, Result<T>> work,
+            Consumer<Result<T>> answer,
+            Consumer<StorageException> onFault) {
+        if (!turns.begin(onTurn)) {
+            return false;
+        }
+        List<LogEntry> recent = recentEntries(from, maxBytes);
+        Supplier<List<LogEntry>> entries = recent == null ? startReading(from, maxBytes) : () -> recent;
+        replica.access()
+                .offload(
+                        replica.context().readExecutor(),
+                        store -> work.apply(entries.get()),
+                        result -> endTurn(answer, result),
+                        fault -> endTurn(onFault, fault));
+        return true;
+    }
+
+    private <T> void endTurn(Consumer<T> then, T outcome) {
+        try {
+            then.accept(outcome);
+        } finally {
+            turns.end();
+        }
+    }
+
+    /** A deletion that runs meanwhile ends before the start of the log. A later one waits for this read. */
+    private Supplier<List<LogEntry>> startReading(Place from, int maxBytes) {
+        LogStore store = replica.store();
+        // Entries before the first kept index hold no kept records, so they can be skipped.
+        long known = from.index() == 0 ? 0 : Math.max(from.index(), keepFromIndex());
+        long last = Math.min(replica.appliedIndex(), replica.core().tailStart() - 1);
+        return ParallelExecutor.ahead(replica.context().readExecutor(), () -> {
+            long first = known == 0 ? store.indexOfOffset(from.offset()) : known;
+            return store.read(first, Math.max(first, last), maxBytes);
+        });
+    }
+
+    /** The entry at a place, and the applied ones after it; null unless they are in memory. */
+    private @Nullable List<LogEntry> recentEntries(Place from, int maxBytes) {
+        RaftCore core = replica.core();
+        boolean isKnown = from.index() >= Math.max(1, core.tailStart());
+        LogEntry first = isKnown ? core.tailEntry(from.index()) : inMemory(from.offset());
+        if (first == null) {
+            return null;
+        }
+        List<LogEntry> entries = new ArrayList<>();
+        long last = Math.max(first.index(), replica.appliedIndex());
+        long bytes = 0;
+        for (long index = first.index(); index <= last; index++) {
+            LogEntry entry = core.tailEntry(index);
+            bytes += entry.sizeBytes();
+            if (!entries.isEmpty() && bytes > maxBytes) {
+                break;
+            }
+            entries.add(entry);
+        }
+        return entries;
     }
 
     // ---- times
@@ -239,7 +444,7 @@ public class PartitionLog {
         return Math.max(replica.core().terms().before().index(), keepFromIndex() - 1);
     }
 
-    // ---- memory and disk
+    // ---- single entries
 
     /** Finds an entry that is durable and committed. Empty if it is deleted, or if the log cannot be read now. */
     void findEntry(long index, Consumer<Optional<LogEntry>> answer) {

@@ -55,8 +55,6 @@ final class PartitionReads {
     private static final Offset NO_OFFSET = new Offset(0);
 
     private final GuardedLoop loop;
-    private final Executor readExecutor;
-    private final ReadTurns readTurns;
     private final DiskWatch disk;
     private final LeaderLocator leaders;
     private final PartitionReplica partition;
@@ -73,14 +71,10 @@ final class PartitionReads {
 
     PartitionReads(
             GuardedLoop loop,
-            Executor readExecutor,
-            ReadTurns readTurns,
             DiskWatch disk,
             LeaderLocator leaders,
             PartitionReplica partition) {
         this.loop = loop;
-        this.readExecutor = readExecutor;
-        this.readTurns = readTurns;
         this.disk = disk;
         this.leaders = leaders;
         this.partition = partition;
@@ -119,7 +113,7 @@ final class PartitionReads {
                 demand(Freshness.of(ReadConsistency.LEADER), NO_OFFSET, 0),
                 () -> {
                     if (records == null) {
-                        records = new RecordLookup(readExecutor, readTurns, partition);
+                        records = new RecordLookup(partition);
                     }
                     records.find(search, answer);
                 },
@@ -166,7 +160,7 @@ final class PartitionReads {
                 // A read that follows needs the other half for its next confirmation.
                 spec.follow() ? boundMillis / 2 : boundMillis);
         Optional<Refusal> refusal = whyNotReadable(demand.consistency());
-        LogReader reader = new LogReader(loop, readExecutor, readTurns, disk, partition, this, spec, sink);
+        LogReader reader = new LogReader(loop, disk, partition, this, spec, sink);
         boolean met = refusal.isEmpty() && answersAtOnce(demand);
         boolean atOnce = met && !isInDoubt(demand, false);
         if (atOnce) {

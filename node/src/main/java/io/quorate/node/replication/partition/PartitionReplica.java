@@ -86,8 +86,7 @@ public final class PartitionReplica implements ReplicaListener {
         this.space = context.disk().space();
         this.appends = new PartitionAppends(
                 context.loop(), context.time(), space, context.budget(), context.features(), this, settings);
-        this.reads = new PartitionReads(
-                context.loop(), context.readExecutor(), context.readTurns(), context.disk(), context.locator(), this);
+        this.reads = new PartitionReads(context.loop(), context.disk(), context.locator(), this);
         this.trimmer = new LogTrimmer(
                 context.self(),
                 context.loop(),
@@ -141,6 +140,7 @@ public final class PartitionReplica implements ReplicaListener {
                 // Clients put it into event ids, which a node of an older release would refuse.
                 replica.context().features().isOn(Feature.LAST_GENERATIONS) ? reads.lastGeneration() : 0,
                 reads.breakGeneration(),
+                records.mayHaveHoles(),
                 OptionalLong.empty());
     }
 

@@ -34,9 +34,7 @@ final class RecordLookup {
     private static final int MAX_SEARCHES = 1_024;
     private static final long RETRY_MILLIS = 1_000;
 
-    private final Executor readExecutor;
-    private final ReadTurns readTurns;
-    private final PartitionReplica partition;
+    private final PartitionLog log;
     private final Replica replica;
     private final Runnable step = this::step;
     private final TimestampIndex index = new TimestampIndex();
@@ -50,8 +48,8 @@ final class RecordLookup {
         final RecordSearch asked;
         final Consumer<Result<Optional<Match>>> answer;
         long lowWatermark;
-        long nextIndex;
-        long lastIndex;
+        long nextOffset;
+        long endOffset;
 
         /** Records with a lower timestamp cannot be the answer. */
         long wantedMillis;
@@ -64,17 +62,15 @@ final class RecordLookup {
         }
     }
 
-    RecordLookup(Executor readExecutor, ReadTurns readTurns, PartitionReplica partition) {
-        this.readExecutor = readExecutor;
-        this.readTurns = readTurns;
-        this.partition = partition;
+    RecordLookup(PartitionReplica partition) {
+        this.log = partition.log();
         this.replica = partition.replica();
     }
 
-    /** Searches the entries that are applied now. */
+    /** Searches the records that can be read now. */
     void find(RecordSearch asked, Consumer<Result<Optional<Match>>> answer) {
         if (searches.size() == MAX_SEARCHES) {
-            String full = partition.name().label() + " has " + MAX_SEARCHES
+            String full = replica.name().label() + " has " + MAX_SEARCHES
                     + " searches by time under way, which is its limit; ask again later";
             answer.accept(
                     new Result.Refused<>(Refusal.of(Reason.OVERLOADED, full).retryAfter(RETRY_MILLIS)));
@@ -88,18 +84,18 @@ final class RecordLookup {
 
     /** Refuses the searches under way. The index stays valid. */
     void refuseAll(Refusal refusal) {
-        readTurns.forget(step);
+        log.forget(step);
         List<Search> refused = List.copyOf(searches);
         searches.clear();
         refused.forEach(search -> search.answer.accept(new Result.Refused<>(refusal)));
     }
 
     private void begin(Search search) {
-        search.lowWatermark = partition.log().startOffset();
-        search.nextIndex = Math.max(1, partition.log().keepFromIndex());
-        search.lastIndex = replica.appliedIndex();
+        search.lowWatermark = log.startOffset();
+        search.nextOffset = search.lowWatermark;
+        search.endOffset = log.endOffset();
         search.best = Optional.empty();
-        index.trim(search.nextIndex, search.lowWatermark);
+        index.trim(search.lowWatermark);
         long known = index.maxKeptMillis(search.lowWatermark, search.asked.byAppendTime());
         search.wantedMillis = Math.max(0, search.asked.sinceMillis().orElse(known));
     }
@@ -107,56 +103,37 @@ final class RecordLookup {
     private void step() {
         while (!scanning && !searches.isEmpty()) {
             Search search = searches.getFirst();
-            if (search.lowWatermark != partition.log().startOffset()
-                    || search.nextIndex < partition.log().keepFromIndex()) {
+            if (search.lowWatermark != log.startOffset()) {
                 // A trim may have taken the best record so far.
                 begin(search);
             }
-            search.nextIndex = index.skip(search.nextIndex, search.wantedMillis, search.asked.byAppendTime());
-            if (search.nextIndex > search.lastIndex
+            search.nextOffset = index.skip(search.nextOffset, search.wantedMillis, search.asked.byAppendTime());
+            if (search.nextOffset >= search.endOffset
                     || (search.best.isPresent() && search.asked.sinceMillis().isPresent())) {
                 searches.removeFirst().answer.accept(new Result.Ok<>(search.best));
             } else if (replica.isBeingReplaced()) {
-                refuseAll(PartitionRefusals.catchingUp(partition.name()));
-            } else if (readTurns.begin(step)) {
-                scan(search);
-            } else {
+                refuseAll(PartitionRefusals.catchingUp(replica.name()));
+            } else if (!scan(search)) {
                 return;
             }
         }
     }
 
-    private void scan(Search search) {
-        scanning = true;
-        long from = search.nextIndex;
-        Function<LogStore, List<LogEntry>> chunk = chunk(from, search.lastIndex);
+    private boolean scan(Search search) {
+        long from = search.nextOffset;
         TimestampScan scan = new TimestampScan(search.asked, search.wantedMillis, search.lowWatermark);
-        replica.access()
-                .offload(
-                        readExecutor,
-                        log -> scanUnlessCodecIsMissing(scan, chunk.apply(log)),
-                        scanned -> {
-                            endTurn();
-                            scanned.ifOkOrElse(span -> onScanned(search, span, scan.match()), this::refuseAll);
-                            step();
-                        },
-                        this::onFailed);
-    }
-
-    private Function<LogStore, List<LogEntry>> chunk(long from, long last) {
-        RaftCore core = replica.core();
-        if (from >= core.tailStart()) {
-            List<LogEntry> recent = LogReader.fromMemory(core, from, last, LogReader.CHUNK_BYTES);
-            return log -> recent;
-        }
-        long to = Math.min(last, core.tailStart() - 1);
-        return log -> log.read(from, to, LogReader.CHUNK_BYTES);
+        scanning = log.scan(from, step, chunk -> scanUnlessCodecIsMissing(scan, from, chunk), scanned -> {
+            scanning = false;
+            scanned.ifOkOrElse(span -> onScanned(search, span, scan.match()), this::refuseAll);
+            step();
+        });
+        return scanning;
     }
 
     /** Runs on the read thread, where an exception would fail the replica. */
-    private static Result<Span> scanUnlessCodecIsMissing(TimestampScan scan, List<LogEntry> entries) {
+    private static Result<Span> scanUnlessCodecIsMissing(TimestampScan scan, long from, PartitionLog.Chunk chunk) {
         try {
-            return new Result.Ok<>(scan.scan(entries));
+            return new Result.Ok<>(scan.scan(chunk.batches(), from, chunk.next().offset()));
         } catch (CodecUnavailableException missing) {
             return new Result.Refused<>(Refusal.of(
                     Reason.REPLICA_FAILED,
@@ -165,28 +142,17 @@ final class RecordLookup {
     }
 
     private void onScanned(Search search, Span span, Optional<Match> match) {
-        index.add(search.nextIndex, span);
-        search.nextIndex = span.nextIndex();
+        index.add(span);
+        search.nextOffset = span.nextOffset();
         match.ifPresent(found -> {
             search.best = match;
             search.wantedMillis = found.timestampMillis() + 1;
             if (found.timestampMillis() == Long.MAX_VALUE) {
-                search.lastIndex = 0;
+                search.endOffset = 0;
             }
         });
         if (searches.remove(search)) {
             searches.addLast(search);
         }
-    }
-
-    private void onFailed(StorageException fault) {
-        endTurn();
-        refuseAll(PartitionRefusals.ofReadFault(partition.name(), fault));
-        replica.health().onReadFailed(fault);
-    }
-
-    private void endTurn() {
-        readTurns.end();
-        scanning = false;
     }
 }

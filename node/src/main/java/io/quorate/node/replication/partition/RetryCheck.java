@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Refusal;
@@ -30,27 +31,22 @@ import org.jspecify.annotations.Nullable;
 final class RetryCheck {
     private record Retry(Payload batch, long baseOffset, int count, Consumer<Result<Boolean>> answer) {}
 
-    private final Executor readExecutor;
-    private final ReadTurns readTurns;
     private final PartitionReplica partition;
-    private final Replica replica;
+    private final PartitionLog log;
     private final Runnable step = this::step;
     private final ArrayDeque<Retry> waiting = new ArrayDeque<>(0);
     private boolean comparing;
 
     RetryCheck(PartitionReplica partition) {
         this.partition = partition;
-        this.replica = partition.replica();
-        this.readExecutor = replica.context().readExecutor();
-        this.readTurns = replica.context().readTurns();
+        this.log = partition.log();
     }
 
     /** Whether the batch is surely the one at this offset. That is the usual case, and needs no other thread. */
     boolean isOriginalAt(long baseOffset, Payload batch) {
-        LogEntry original = inMemory(baseOffset);
-        return original != null
-                && original.baseOffset() == baseOffset
-                && original.payload().equals(batch);
+        return log.recentlyAppended(baseOffset)
+                .filter(original -> original.baseOffset() == baseOffset && original.payload().equals(batch))
+                .isPresent();
     }
 
     /** Answers whether one batch of the log has these records at this offset. */
@@ -61,7 +57,7 @@ final class RetryCheck {
 
     /** Drops the comparisons that have not begun. */
     void abandon() {
-        readTurns.forget(step);
+        log.forget(step);
         waiting.clear();
     }
 
@@ -71,47 +67,30 @@ final class RetryCheck {
                 && !waiting.isEmpty()
                 && waiting.element().baseOffset() < partition.machine().nextOffset()) {
             Retry retry = waiting.element();
-            if (retry.baseOffset() + retry.count() <= partition.log().startOffset()) {
+            if (retry.baseOffset() + retry.count() <= log.startOffset()) {
                 waiting.remove().answer().accept(new Result.Ok<>(true));
-            } else if (replica.isBeingReplaced()) {
+            } else if (partition.replica().isBeingReplaced()) {
                 waiting.remove().answer().accept(new Result.Refused<>(PartitionRefusals.catchingUp(partition.name())));
-            } else if (readTurns.begin(step)) {
-                begin(waiting.remove());
+            } else if (begin(retry)) {
+                waiting.remove();
             } else {
                 return;
             }
         }
     }
 
-    private void begin(Retry retry) {
-        comparing = true;
-        long kept = Math.max(retry.baseOffset(), partition.log().startOffset());
-        LogEntry recent = inMemory(kept);
-        Function<LogStore, LogEntry> original = log -> recent != null ? recent : read(log, kept);
-        replica.access()
-                .offload(
-                        readExecutor,
-                        log -> compare(retry, original.apply(log)),
-                        same -> end(retry, same),
-                        fault -> onFailed(retry, fault));
-    }
-
-    private @Nullable LogEntry inMemory(long offset) {
-        RaftCore core = replica.core();
-        long first = Math.max(1, core.tailStart());
-        return first <= core.lastIndex() && core.tailEntry(first).baseOffset() <= offset
-                ? core.tailEntry(LogReader.lastIndexNotAbove(core, offset, first, core.lastIndex()))
-                : null;
-    }
-
-    /** Runs on the read thread. That thread also deletes segments, so the entry cannot vanish before it is read. */
-    private static LogEntry read(LogStore log, long offset) {
-        long index = log.indexOfOffset(offset);
-        return log.read(index, index, 0).get(0);
+    private boolean begin(Retry retry) {
+        long kept = Math.max(retry.baseOffset(), log.startOffset());
+        comparing = log.scanAppended(kept, step, original -> compare(retry, original), same -> {
+            comparing = false;
+            retry.answer().accept(same);
+            step();
+        });
+        return comparing;
     }
 
     /** Runs on the read thread, where an exception would fail the replica. */
-    private static Result<Boolean> compare(Retry retry, LogEntry original) {
+    private static Result<Boolean> compare(Retry retry, StoredBatch original) {
         long skipped = retry.baseOffset() - original.baseOffset();
         if (skipped < 0 || skipped + retry.count() > original.recordCount()) {
             return new Result.Ok<>(false);
@@ -143,17 +122,5 @@ final class RetryCheck {
             }
         }
         return true;
-    }
-
-    private void onFailed(Retry retry, StorageException fault) {
-        end(retry, new Result.Refused<>(PartitionRefusals.ofReadFault(partition.name(), fault)));
-        replica.health().onReadFailed(fault);
-    }
-
-    private void end(Retry retry, Result<Boolean> same) {
-        comparing = false;
-        readTurns.end();
-        retry.answer().accept(same);
-        step();
     }
 }

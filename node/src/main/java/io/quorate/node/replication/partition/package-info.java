@@ -5,8 +5,8 @@
  * <p>Read {@link io.quorate.node.replication.partition.PartitionReplica} first. For writers, continue with
  * {@link io.quorate.node.replication.partition.PartitionAppends} and
  * {@link io.quorate.node.replication.partition.AppendQueue}; for readers, with
- * {@link io.quorate.node.replication.partition.PartitionReads} and
- * {@link io.quorate.node.replication.partition.LogReader}.
+ * {@link io.quorate.node.replication.partition.PartitionReads}, {@link io.quorate.node.replication.partition.LogReader}
+ * and {@link io.quorate.node.replication.partition.PartitionLog}.
  * {@link io.quorate.node.replication.partition.PartitionStateMachine} holds the replicated state.
  */
 @NullMarked

@@ -15,12 +15,11 @@ public final class TimestampIndex {
     private static final long FIRST_SPAN_BYTES = 2 << 20;
 
     /**
-     * Consecutive entries. A highest timestamp is -1 if no record has one.
+     * Consecutive offsets. A highest timestamp is -1 if no record has one.
      *
-     * @param nextIndex exclusive, like {@code nextOffset}
+     * @param nextOffset exclusive
      */
     public record Span(
-            long nextIndex,
             long baseOffset,
             long nextOffset,
             long sizeBytes,
@@ -32,7 +31,6 @@ public final class TimestampIndex {
 
         Span join(Span next) {
             return new Span(
-                    next.nextIndex,
                     baseOffset,
                     next.nextOffset,
                     sizeBytes + next.sizeBytes,
@@ -46,27 +44,25 @@ public final class TimestampIndex {
     /** The last span grows until it has this size. */
     private long spanBytes = FIRST_SPAN_BYTES;
 
-    /** The entries before this one have no kept records. */
-    private long firstKeptIndex;
+    /** The records before this offset are trimmed. */
+    private long firstKeptOffset;
 
-    /** The first entry that no span covers. */
-    private long nextIndex;
+    /** The first offset that no span covers. */
+    private long nextOffset;
 
     /** Forgets the spans that have only trimmed records. */
-    public void trim(long keepFromIndex, long lowWatermark) {
-        while (!spans.isEmpty()
-                && (spans.get(0).nextIndex() <= keepFromIndex || spans.get(0).nextOffset() <= lowWatermark)) {
-            firstKeptIndex = spans.remove(0).nextIndex();
-        }
-        nextIndex = Math.max(nextIndex, keepFromIndex);
+    public void trim(long lowWatermark) {
+        spans.removeIf(span -> span.nextOffset() <= lowWatermark);
+        firstKeptOffset = lowWatermark;
+        nextOffset = Math.max(nextOffset, lowWatermark);
     }
 
-    /** Adds the entries from {@code firstIndex} on, if they reach beyond the covered ones and leave no gap. */
-    public void add(long firstIndex, Span span) {
-        if (firstIndex > nextIndex || span.nextIndex() <= nextIndex) {
+    /** Adds the span, if it reaches beyond the covered offsets and leaves no gap. */
+    public void add(Span span) {
+        if (span.baseOffset() > nextOffset || span.nextOffset() <= nextOffset) {
             return;
         }
-        nextIndex = span.nextIndex();
+        nextOffset = span.nextOffset();
         int last = spans.size() - 1;
         if (last >= 0 && spans.get(last).sizeBytes() < spanBytes) {
             spans.set(last, spans.get(last).join(span));
@@ -87,19 +83,19 @@ public final class TimestampIndex {
         spanBytes *= 2;
     }
 
-    /** The first entry from {@code index} on that may have a timestamp of {@code millis} or later. */
-    public long skip(long index, long millis, boolean byAppendTime) {
-        long next = Math.max(index, firstKeptIndex);
-        for (int i = index < nextIndex ? 0 : spans.size(); i < spans.size(); i++) {
+    /** The first offset from {@code offset} on that may have a timestamp of {@code millis} or later. */
+    public long skip(long offset, long millis, boolean byAppendTime) {
+        long next = Math.max(offset, firstKeptOffset);
+        for (int i = offset < nextOffset ? 0 : spans.size(); i < spans.size(); i++) {
             Span span = spans.get(i);
-            if (span.nextIndex() > next) {
+            if (span.nextOffset() > next) {
                 if (span.maxMillis(byAppendTime) >= millis) {
                     return next;
                 }
-                next = span.nextIndex();
+                next = span.nextOffset();
             }
         }
-        return Math.max(next, nextIndex);
+        return Math.max(next, nextOffset);
     }
 
     /** The highest timestamp of the spans that have no trimmed record; -1 if there is none. */

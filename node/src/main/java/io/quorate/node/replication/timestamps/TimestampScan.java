@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.timestamps;
 
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.RecordSearch.Match;
 import io.quorate.raft.log.EntryType;
@@ -15,7 +16,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One step of a {@link RecordSearch}: it looks at every record of a few entries. The highest timestamp in a batch's
+ * One step of a {@link RecordSearch}: it looks at every record of a few batches. The highest timestamp in a batch's
  * header is of no use for that, because no server has checked it, and some of Kafka's clients leave it at -1.
  *
  * <p>Only records that cannot be decoded are judged by their header. If one of them may match, the search ends at the
@@ -41,29 +42,26 @@ public final class TimestampScan {
         this.lowWatermark = lowWatermark;
     }
 
-    /** Scans at least the first of these consecutive entries, and returns how far it got. */
-    public TimestampIndex.Span scan(List<LogEntry> entries) {
-        LogEntry last = entries.get(0);
+    /** Scans at least the first of the batches that these offsets have, and returns how far it got. */
+    public TimestampIndex.Span scan(List<StoredBatch> batches, long fromOffset, long toOffset) {
+        long baseOffset = fromOffset;
+        long nextOffset = toOffset;
         long sizeBytes = 0;
         long maxAppendMillis = NONE;
-        for (int i = 0; i < entries.size() && decodedBytes < MAX_DECODED_BYTES; i++) {
-            last = entries.get(i);
-            sizeBytes += last.sizeBytes();
-            if (last.type() == EntryType.RECORDS) {
-                maxAppendMillis = Math.max(maxAppendMillis, last.timestampMillis());
-                if (search.byAppendTime() && last.nextOffset() > lowWatermark) {
-                    offer(last, Math.max(last.baseOffset(), lowWatermark), last.timestampMillis());
-                }
-                scanRecords(last);
+        for (StoredBatch batch : batches) {
+            if (decodedBytes >= MAX_DECODED_BYTES) {
+                nextOffset = batch.baseOffset();
+                break;
             }
+            baseOffset = Math.min(baseOffset, batch.baseOffset());
+            sizeBytes += batch.sizeBytes();
+            maxAppendMillis = Math.max(maxAppendMillis, batch.appendTimeMillis());
+            if (search.byAppendTime()) {
+                offer(batch, Math.max(batch.baseOffset(), lowWatermark), batch.appendTimeMillis());
+            }
+            scanRecords(batch);
         }
-        return new TimestampIndex.Span(
-                last.index() + 1,
-                entries.get(0).baseOffset(),
-                last.nextOffset(),
-                sizeBytes,
-                maxRecordMillis,
-                maxAppendMillis);
+        return new TimestampIndex.Span(baseOffset, nextOffset, sizeBytes, maxRecordMillis, maxAppendMillis);
     }
 
     /** The best of the scanned records. */
@@ -71,21 +69,19 @@ public final class TimestampScan {
         return Optional.ofNullable(match);
     }
 
-    private void scanRecords(LogEntry entry) {
-        Payload stored = entry.payload();
-        long unseen = entry.baseOffset();
+    private void scanRecords(StoredBatch stored) {
+        long unseen = stored.baseOffset();
         try {
-            RecordBatch batch = RecordBatch.of(stored.array(), stored.arrayOffset(), stored.size());
+            RecordBatch batch = stored.open();
             decodedBytes += batch.uncompressedBytes();
             for (RecordCursor record = batch.cursor(); record.next(); ) {
                 boolean hasNone = record.timestamp() == 0 && batch.header().baseTimestamp() == NONE;
-                long offset = entry.baseOffset() + record.index();
-                note(entry, offset, hasNone ? NONE : record.timestamp());
-                unseen = offset + 1;
+                note(stored, record.offset(), hasNone ? NONE : record.timestamp());
+                unseen = record.offset() + 1;
             }
         } catch (InvalidBatchException malformed) {
-            if (unseen < entry.nextOffset()) {
-                note(entry, Math.min(Math.max(unseen, lowWatermark), entry.nextOffset() - 1), latestClaimed(entry));
+            if (unseen < stored.nextOffset()) {
+                note(stored, Math.min(Math.max(unseen, lowWatermark), stored.nextOffset() - 1), latestClaimed(stored));
             }
             // Finding that out may have taken long.
             decodedBytes = MAX_DECODED_BYTES;
@@ -93,25 +89,25 @@ public final class TimestampScan {
     }
 
     /** The time of the append stands in for a header that lacks its highest timestamp. */
-    private static long latestClaimed(LogEntry entry) {
+    private static long latestClaimed(StoredBatch stored) {
         BatchHeader header =
-                BatchHeader.read(entry.payload().array(), entry.payload().arrayOffset());
+                BatchHeader.read(stored.payload().array(), stored.payload().arrayOffset());
         return Math.max(
                 header.baseTimestamp(),
-                header.maxTimestamp() == NONE ? entry.timestampMillis() : header.maxTimestamp());
+                header.maxTimestamp() == NONE ? stored.appendTimeMillis() : header.maxTimestamp());
     }
 
-    private void note(LogEntry entry, long offset, long millis) {
+    private void note(StoredBatch stored, long offset, long millis) {
         maxRecordMillis = Math.max(maxRecordMillis, millis);
         if (!search.byAppendTime() && offset >= lowWatermark) {
-            offer(entry, offset, millis);
+            offer(stored, offset, millis);
         }
     }
 
-    private void offer(LogEntry entry, long offset, long millis) {
+    private void offer(StoredBatch stored, long offset, long millis) {
         boolean isBetter = match == null || (search.sinceMillis().isEmpty() && millis > wantedMillis);
         if (millis >= wantedMillis && isBetter) {
-            match = new Match(offset, millis, entry.term());
+            match = new Match(offset, millis, stored.generation());
             wantedMillis = millis;
         }
     }

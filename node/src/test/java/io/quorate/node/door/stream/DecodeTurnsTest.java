@@ -37,7 +37,7 @@ class DecodeTurnsTest {
 
         @Override
         public Job nextJob() {
-            return new Job(List.of(), 0, 1, 1);
+            return new Job(List.of(), 0, 1, 1, 1);
         }
 
         @Override

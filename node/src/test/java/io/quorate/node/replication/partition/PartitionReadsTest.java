@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.quorate.node.api.Slice;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.logstore.StoreIdentity;
@@ -142,7 +143,7 @@ class PartitionReadsTest {
         }
 
         @Override
-        public void onEntries(List<LogEntry> entries, Marks marks) {}
+        public void onSlice(Slice slice) {}
 
         @Override
         public void onCaughtUp(Marks marks) {

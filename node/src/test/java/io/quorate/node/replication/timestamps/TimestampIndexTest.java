@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 class TimestampIndexTest {
     private final TimestampIndex index = new TimestampIndex();
 
-    /** Each entry has 2 MiB and one record, whose offset is its index. */
+    /** Each entry has 2 MiB and one record. */
     private void add(long entry, long millis) {
-        index.add(entry, new TimestampIndex.Span(entry + 1, entry, entry + 1, 2 << 20, millis, 0));
+        index.add(new TimestampIndex.Span(entry, entry + 1, 2 << 20, millis, 0));
     }
 
     @Test
@@ -47,7 +47,7 @@ class TimestampIndexTest {
         add(1, 10);
         add(2, 20);
 
-        index.trim(0, 1);
+        index.trim(1);
 
         assertEquals(20, index.maxKeptMillis(1, false));
         assertEquals(1, index.skip(0, 5, false));

@@ -3,6 +3,7 @@ package io.quorate.node.protocol.rpc.log;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.api.StoredBatch;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -40,9 +41,9 @@ final class BatchDecoder {
      *
      * @param sizeBytes size of its records or batches
      */
-    record Decoded(ReadResponse.Builder response, long sizeBytes, long nextOffset) {}
+    record Decoded(ReadResponse.Builder response, long sizeBytes, long recordCount, long nextOffset) {}
 
-    private record OpenBatch(Payload stored, RecordBatch records) {}
+    private record OpenBatch(StoredBatch stored, RecordBatch records) {}
 
     /** The batch in which the last job has stopped. The next job often continues there, and takes it out. */
     private final AtomicReference<@Nullable OpenBatch> unfinished = new AtomicReference<>();
@@ -53,101 +54,108 @@ final class BatchDecoder {
                 .isPresent();
     }
 
-    static ReadBatch.Builder asStored(LogEntry entry) {
+    static ReadBatch.Builder asStored(StoredBatch stored) {
         return ReadBatch.newBuilder()
-                .setBaseOffset(entry.baseOffset())
-                .setGeneration(entry.term())
-                .setAppendTimeMs(entry.timestampMillis())
-                .setBatch(PayloadBytes.toByteString(entry.payload()));
+                .setBaseOffset(stored.baseOffset())
+                .setGeneration(stored.generation())
+                .setAppendTimeMs(stored.appendTimeMillis())
+                .setBatch(PayloadBytes.toByteString(stored.payload()));
     }
 
     /**
-     * Returns at least one record. The records before a fault come first; the job after them is refused.
+     * Returns at least one record, unless the job has none. The records before a fault come first; the job after them is refused.
      *
-     * @param plain true for plain records, which end exactly at the job's end; false for batches of version 1
+     * @param plain true for plain records, which end exactly at the job's limits; false for batches of version 1
      */
     Result<Decoded> decode(Job job, boolean plain) {
         Output output = new Output(job);
         output.batch = unfinished.getAndSet(null);
-        for (LogEntry entry : job.entries()) {
-            if (entry.nextOffset() <= output.nextOffset) {
+        boolean isComplete = true;
+        for (StoredBatch stored : job.batches()) {
+            if (stored.nextOffset() <= output.nextOffset) {
                 continue;
             }
-            Optional<Refusal> fault = add(entry, plain, output);
+            Optional<Refusal> fault = output.hasEnough() ? Optional.empty() : add(stored, plain, output);
             if (fault.isPresent() && output.isEmpty()) {
                 return new Result.Refused<>(fault.get());
             }
-            if (output.nextOffset < entry.nextOffset()) {
+            if (output.nextOffset < stored.nextOffset()) {
+                isComplete = false;
                 break;
             }
             output.batch = null;
         }
         unfinished.set(output.batch);
-        return new Result.Ok<>(new Decoded(output.response, output.sizeBytes, output.nextOffset));
+        long nextOffset = isComplete ? Math.max(output.nextOffset, job.endOffset()) : output.nextOffset;
+        return new Result.Ok<>(new Decoded(output.response, output.sizeBytes, output.recordCount, nextOffset));
     }
 
-    private Optional<Refusal> add(LogEntry entry, boolean plain, Output output) {
+    private Optional<Refusal> add(StoredBatch stored, boolean plain, Output output) {
+        output.nextOffset = Math.max(output.nextOffset, stored.baseOffset());
         try {
             if (plain) {
-                addRecords(entry, output);
-            } else if (isVersion2(entry.payload())) {
-                addRewritten(entry, output);
+                addRecords(stored, output);
+            } else if (isVersion2(stored.payload())) {
+                addRewritten(stored, output);
             } else {
-                output.offer(asStored(entry).build(), entry.nextOffset());
+                output.offer(asStored(stored).build(), stored.recordsFrom(output.nextOffset), stored.nextOffset());
             }
             return Optional.empty();
         } catch (InvalidBatchException invalid) {
             return Optional.of(Refusal.of(
                             Reason.CORRUPT_BATCH,
-                            "the batch at offset " + entry.baseOffset()
+                            "the batch at offset " + stored.baseOffset()
                                     + " is stored as its producer sent it, but cannot be decoded: "
-                                    + invalid.getMessage() + "; to skip it, read from offset " + entry.nextOffset())
+                                    + invalid.getMessage() + "; to skip it, read from offset " + stored.nextOffset())
                     .with("first_offset", output.nextOffset)
-                    .with("next_offset", entry.nextOffset()));
+                    .with("next_offset", stored.nextOffset()));
         } catch (CodecUnavailableException missing) {
-            return Optional.of(cannotDecompress(entry, missing));
+            return Optional.of(cannotDecompress(stored, missing));
         }
     }
 
     /** The batch is intact, so the client must not be told to skip it. */
-    static Refusal cannotDecompress(LogEntry entry, CodecUnavailableException missing) {
+    static Refusal cannotDecompress(StoredBatch stored, CodecUnavailableException missing) {
         return Refusal.of(
                 Reason.REPLICA_FAILED,
-                "this node cannot decompress the batch at offset " + entry.baseOffset() + ": " + missing.getMessage());
+                "this node cannot decompress the batch at offset " + stored.baseOffset() + ": " + missing.getMessage());
     }
 
-    private void addRecords(LogEntry entry, Output output) throws InvalidBatchException {
-        RecordCursor cursor = output.open(entry.payload()).cursor();
-        while (output.nextOffset < output.job.endOffset() && cursor.next()) {
-            boolean wanted = entry.baseOffset() + cursor.index() >= output.nextOffset;
-            if (wanted && !output.offer(recordAt(cursor, entry))) {
+    private void addRecords(StoredBatch stored, Output output) throws InvalidBatchException {
+        RecordCursor cursor = output.open(stored).cursor();
+        long end = Math.min(stored.nextOffset(), output.job.endOffset());
+        while (output.nextOffset < end && !output.hasEnough() && cursor.next()) {
+            if (cursor.offset() >= end) {
+                output.nextOffset = end;
+            } else if (cursor.offset() >= output.nextOffset && !output.offer(recordAt(cursor, stored))) {
                 return;
             }
         }
     }
 
-    private void addRewritten(LogEntry entry, Output output) throws InvalidBatchException {
-        int fromIndex = (int) Math.max(0, output.nextOffset - entry.baseOffset());
+    private void addRewritten(StoredBatch stored, Output output) throws InvalidBatchException {
+        int fromIndex = (int) (output.nextOffset - stored.baseOffset());
         Version1Pieces.Piece piece =
-                requireNonNull(new Version1Pieces(output.open(entry.payload()), fromIndex, output.roomBytes()).next());
-        long baseOffset = entry.baseOffset() + piece.firstIndex();
+                requireNonNull(new Version1Pieces(output.open(stored), fromIndex, output.roomBytes()).next());
+        long baseOffset = stored.baseOffset() + piece.firstIndex();
         output.offer(
-                asStored(entry)
+                asStored(stored)
                         .setBaseOffset(baseOffset)
                         .setBatch(piece.bytes())
                         .build(),
+                piece.recordCount(),
                 baseOffset + piece.recordCount());
     }
 
     /** The cursor returns copies, so wrapping them is safe. */
-    static ReadRecord recordAt(RecordCursor cursor, LogEntry entry) {
+    static ReadRecord recordAt(RecordCursor cursor, StoredBatch stored) {
         ReadRecord.Builder record = ReadRecord.newBuilder()
-                .setOffset(entry.baseOffset() + cursor.index())
+                .setOffset(cursor.offset())
                 .setValue(UnsafeByteOperations.unsafeWrap(cursor.value()))
                 .setNoValue(!cursor.hasValue())
                 .setTimestampMs(cursor.timestamp())
-                .setAppendTimeMs(entry.timestampMillis())
-                .setGeneration(entry.term());
+                .setAppendTimeMs(stored.appendTimeMillis())
+                .setGeneration(stored.generation());
         if (cursor.hasKey()) {
             record.setKey(UnsafeByteOperations.unsafeWrap(cursor.key()));
         }
@@ -166,6 +174,7 @@ final class BatchDecoder {
         private final ReadResponse.Builder response = ReadResponse.newBuilder();
         private long sizeBytes;
         private long objects;
+        private long recordCount;
         private long nextOffset;
         private @Nullable OpenBatch batch;
 
@@ -174,17 +183,21 @@ final class BatchDecoder {
             this.nextOffset = job.fromOffset();
         }
 
-        RecordBatch open(Payload stored) throws InvalidBatchException {
+        RecordBatch open(StoredBatch stored) throws InvalidBatchException {
             if (batch == null || !batch.stored().equals(stored)) {
                 // Frees the previous batch before the next one is decompressed.
                 batch = null;
-                batch = new OpenBatch(stored, RecordBatch.of(stored.array(), stored.arrayOffset(), stored.size()));
+                batch = new OpenBatch(stored, stored.open());
             }
             return batch.records();
         }
 
         boolean isEmpty() {
             return objects == 0;
+        }
+
+        boolean hasEnough() {
+            return recordCount >= job.maxRecords();
         }
 
         int roomBytes() {
@@ -199,15 +212,17 @@ final class BatchDecoder {
                     take(record.getSerializedSize() + surplus * OBJECT_BYTES, 1 + record.getHeadersCount() - surplus);
             if (fits) {
                 response.addRecords(record);
+                recordCount++;
                 nextOffset = record.getOffset() + 1;
             }
             return fits;
         }
 
         /** Adds the batch if it fits. */
-        void offer(ReadBatch batch, long offsetAfter) {
+        void offer(ReadBatch batch, long records, long offsetAfter) {
             if (take(batch.getBatch().size(), 1)) {
                 response.addBatches(batch);
+                recordCount += records;
                 nextOffset = offsetAfter;
             }
         }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.log;
 
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.Result;
 import io.quorate.node.door.stream.Decoder;
 import io.quorate.node.protocol.rpc.TopicRecords;
@@ -36,57 +37,63 @@ final class BatchScan {
         this.job = job;
         this.matches = new Matches(query.limit());
         // Backwards, the scan takes the start of its first batch too, or the next one would decompress it again.
-        long batchStart = job.entries().stream()
-                .filter(entry -> entry.nextOffset() > job.fromOffset())
-                .findFirst()
-                .orElseThrow()
-                .baseOffset();
+        long batchStart = job.batches().stream()
+                .filter(batch -> batch.nextOffset() > job.fromOffset())
+                .mapToLong(StoredBatch::baseOffset)
+                .reduce(job.fromOffset(), Math::min);
         this.fromOffset = query.backwards() ? Math.max(lowWatermark, batchStart) : job.fromOffset();
         this.nextOffset = fromOffset;
     }
 
     /** Scans at least one batch, and opens no further one after {@code maxBytes}. */
     Result<BatchScan> run(long maxBytes) {
-        for (LogEntry entry : job.entries()) {
+        for (StoredBatch stored : job.batches()) {
             if (scannedBytes >= maxBytes || (!query.backwards() && matches.isFull())) {
-                break;
+                return new Result.Ok<>(this);
             }
-            long end = Math.min(entry.nextOffset(), job.endOffset());
+            nextOffset = Math.max(nextOffset, stored.baseOffset());
+            long end = Math.min(stored.nextOffset(), job.endOffset());
             try {
                 if (nextOffset < end) {
-                    scan(entry, end);
+                    scan(stored, end);
                 }
             } catch (InvalidBatchException invalid) {
-                undecodableRecords += end - nextOffset;
+                undecodableRecords += Math.min(end - nextOffset, stored.recordCount());
                 nextOffset = end;
             } catch (CodecUnavailableException missing) {
-                return new Result.Refused<>(BatchDecoder.cannotDecompress(entry, missing));
+                return new Result.Refused<>(BatchDecoder.cannotDecompress(stored, missing));
             }
+        }
+        if (query.backwards() || !matches.hasOverflowed()) {
+            nextOffset = job.endOffset();
         }
         return new Result.Ok<>(this);
     }
 
-    private void scan(LogEntry entry, long end) throws InvalidBatchException {
-        Payload stored = entry.payload();
+    private void scan(StoredBatch stored, long end) throws InvalidBatchException {
         // A batch that fails may have been decompressed up to the limit.
         scannedBytes += RecordBatch.MAX_UNCOMPRESSED_BYTES;
-        RecordBatch batch = RecordBatch.of(stored.array(), stored.arrayOffset(), stored.size());
+        RecordBatch batch = stored.open();
         scannedBytes += batch.uncompressedBytes() - RecordBatch.MAX_UNCOMPRESSED_BYTES;
         RecordCursor cursor = batch.cursor();
         while (nextOffset < end && cursor.next()) {
-            if (entry.baseOffset() + cursor.index() < nextOffset) {
+            if (cursor.offset() < nextOffset) {
                 continue;
+            }
+            nextOffset = Math.min(cursor.offset(), end);
+            if (nextOffset == end) {
+                return;
             }
             if (query.filter().matches(cursor)) {
                 TopicRecord record =
-                        TopicRecords.of(partition, BatchDecoder.recordAt(cursor, entry), query.maxValueBytes());
+                        TopicRecords.of(partition, BatchDecoder.recordAt(cursor, stored), query.maxValueBytes());
                 if (query.backwards()) {
                     matches.push(record);
                 } else if (!matches.offer(record)) {
                     return;
                 }
             }
-            nextOffset++;
+            nextOffset = cursor.offset() + 1;
         }
     }
 }

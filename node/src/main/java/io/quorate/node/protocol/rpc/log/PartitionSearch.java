@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.log;
 
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import com.google.common.collect.Lists;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
@@ -261,12 +263,12 @@ final class PartitionSearch implements PartitionRead.Outlet, Decoder {
     }
 
     @Override
-    public Optional<Decoder> decoderFor(List<LogEntry> entries) {
+    public Optional<Decoder> decoderFor(List<StoredBatch> batches) {
         return Optional.of(this);
     }
 
     @Override
-    public void onBatches(List<LogEntry> entries, long sizeBytes, Marks marks) {
+    public void onSlice(Slice slice) {
         throw new IllegalStateException("a search decodes all batches");
     }
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.log;
 
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.Marks;
 import io.quorate.node.door.stream.Decoder;
 import io.quorate.node.door.stream.PartitionRead;
@@ -62,12 +64,12 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
     }
 
     @Override
-    public final void onBatches(List<LogEntry> entries, long sizeBytes, Marks marks) {
+    public final void onSlice(Slice slice) {
         ReadResponse.Builder response = ReadResponse.newBuilder();
-        for (LogEntry entry : entries) {
-            response.addBatches(BatchDecoder.asStored(entry));
+        for (StoredBatch batch : slice.batches()) {
+            response.addBatches(BatchDecoder.asStored(batch));
         }
-        respond(withMarks(response, marks), sizeBytes);
+        respond(withMarks(response, slice.marks()), slice.payloadBytes());
     }
 
     @Override
@@ -76,15 +78,16 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
     }
 
     @Override
-    public final Optional<Decoder> decoderFor(List<LogEntry> entries) {
+    public final Optional<Decoder> decoderFor(List<StoredBatch> batches) {
         if (!plain
-                && (takesVersion2 || entries.stream().noneMatch(entry -> BatchDecoder.isVersion2(entry.payload())))) {
+                && (takesVersion2 || batches.stream().noneMatch(batch -> BatchDecoder.isVersion2(batch.payload())))) {
             return Optional.empty();
         }
         return Optional.of(job -> context.decoder()
                 .decode(job, plain)
                 .map(part -> new Decoder.Decoded(
                         part.sizeBytes(),
+                        part.recordCount(),
                         part.nextOffset(),
                         marks -> send(part.response(), marks, part.nextOffset(), part.sizeBytes()))));
     }
@@ -102,6 +105,7 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
         return response.setHighWatermark(marks.highWatermark())
                 .setLowWatermark(marks.lowWatermark())
                 .setGeneration(marks.generation())
+                .setMayHaveHoles(marks.mayHaveHoles())
                 .build();
     }
 

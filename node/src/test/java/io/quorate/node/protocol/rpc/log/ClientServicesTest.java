@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.StoredBatch;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
@@ -49,7 +50,6 @@ import io.quorate.node.testing.FakeSecurity;
 import io.quorate.node.testing.RecordingObserver;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.v1.AlterTopicRequest;
 import io.quorate.v1.AppendRequest;
@@ -602,9 +602,8 @@ class ClientServicesTest {
             return node.reads.get(before);
         }
 
-        private LogEntry entry(long offset, int bytes) {
-            return new LogEntry(
-                    new EntryId(6, offset + 1), EntryType.RECORDS, offset, 1, 1_234, Payload.wrap(new byte[bytes]));
+        private StoredBatch entry(long offset, int bytes) {
+            return new StoredBatch(offset, offset + 1, 1, 6, 1_234, Payload.wrap(new byte[bytes]));
         }
 
         @Test
@@ -681,7 +680,7 @@ class ClientServicesTest {
         void entries() {
             FakeNodeApi.Read read = read(ReadRequest.getDefaultInstance());
             loop.execute(() -> {
-                read.sink().onEntries(List.of(entry(10, 3), entry(11, 4)), FakeNodeApi.MARKS);
+                read.sink().onSlice(FakeNodeApi.sliceOf(List.of(entry(10, 3), entry(11, 4))));
                 read.sink().onEnd(FakeNodeApi.MARKS);
             });
             answers.awaitCompleted();
@@ -702,10 +701,10 @@ class ClientServicesTest {
         @DisplayName("splits many entries into responses of about 1 MiB")
         void splits() {
             FakeNodeApi.Read read = read(ReadRequest.getDefaultInstance());
-            List<LogEntry> entries =
+            List<StoredBatch> entries =
                     IntStream.range(0, 5).mapToObj(i -> entry(i, 400 << 10)).toList();
             loop.execute(() -> {
-                read.sink().onEntries(entries, FakeNodeApi.MARKS);
+                read.sink().onSlice(FakeNodeApi.sliceOf(entries));
                 read.sink().onEnd(FakeNodeApi.MARKS);
             });
             answers.awaitCompleted();
@@ -763,7 +762,7 @@ class ClientServicesTest {
             loop.execute(() -> {
                 int count = 0;
                 while (read.sink().isReady()) {
-                    read.sink().onEntries(List.of(entry(count, 512 << 10)), FakeNodeApi.MARKS);
+                    read.sink().onSlice(FakeNodeApi.sliceOf(List.of(entry(count, 512 << 10))));
                     count++;
                 }
                 // Read the count on the loop: when this turn ends, data leaves and may resume the read.
@@ -790,7 +789,7 @@ class ClientServicesTest {
             FakeNodeApi.Read standing = node.reads.get(0);
             loop.execute(() -> {
                 standing.sink().hasRoomFor(MAX_UNREAD_BYTES / 2);
-                standing.sink().onEntries(List.of(entry(0, MAX_UNREAD_BYTES / 2)), FakeNodeApi.MARKS);
+                standing.sink().onSlice(FakeNodeApi.sliceOf(List.of(entry(0, MAX_UNREAD_BYTES / 2))));
             });
 
             FakeNodeApi.Read next = read(ReadRequest.getDefaultInstance());
@@ -812,7 +811,7 @@ class ClientServicesTest {
             Await.until("room", room::get);
             assertTrue(unread.usedBytes() <= MAX_UNREAD_BYTES, unread.usedBytes() + " bytes");
 
-            loop.execute(() -> next.sink().onEntries(List.of(entry(0, 64)), FakeNodeApi.MARKS));
+            loop.execute(() -> next.sink().onSlice(FakeNodeApi.sliceOf(List.of(entry(0, 64)))));
             answers.awaitMessages(1);
             assertEquals(
                     100, blocking().getTail(GetTailRequest.getDefaultInstance()).getHighWatermark());
@@ -824,8 +823,8 @@ class ClientServicesTest {
             PausedReader paused = new PausedReader(new AtomicReference<>());
             LogServiceGrpc.newStub(channel).read(ReadRequest.getDefaultInstance(), paused);
             Await.until("a read", () -> node.reads.size() == 1);
-            List<LogEntry> large = List.of(entry(0, 2 * MAX_UNREAD_BYTES));
-            CompletableFuture.runAsync(() -> node.reads.get(0).sink().onEntries(large, FakeNodeApi.MARKS), loop)
+            List<StoredBatch> large = List.of(entry(0, 2 * MAX_UNREAD_BYTES));
+            CompletableFuture.runAsync(() -> node.reads.get(0).sink().onSlice(FakeNodeApi.sliceOf(large)), loop)
                     .get();
 
             StatusRuntimeException refused = assertThrows(
@@ -872,7 +871,7 @@ class ClientServicesTest {
                                     .count()
                             == 400);
 
-            loop.execute(() -> staying.sink().onEntries(List.of(entry(0, 64)), FakeNodeApi.MARKS));
+            loop.execute(() -> staying.sink().onSlice(FakeNodeApi.sliceOf(List.of(entry(0, 64)))));
             answers.awaitMessages(1);
         }
 

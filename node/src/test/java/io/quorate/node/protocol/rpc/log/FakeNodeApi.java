@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.log;
 
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.ClusterChange;
@@ -259,5 +261,9 @@ final class FakeNodeApi implements NodeApi {
             throw error;
         }
         return refusal == null ? new Result.Ok<>(value) : new Result.Refused<>(refusal);
+    }
+
+    static Slice sliceOf(List<StoredBatch> batches) {
+        return new Slice(batches, batches.get(batches.size() - 1).nextOffset(), MARKS);
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.StoredBatch;
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -28,7 +29,6 @@ import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.testing.FakeSecurity;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.v1.AppendLaneRequest;
 import io.quorate.v1.AppendRequest;
@@ -334,10 +334,10 @@ class GuardedStreamsTest {
         read.send(ReadRequest.newBuilder().setTopic("a").build());
         read.halfClose();
         int responses = read.responses.size();
-        LogEntry entry = new LogEntry(new EntryId(1, 1), EntryType.RECORDS, 0, 1, 0, Payload.utf8("secret"));
+        StoredBatch entry = new StoredBatch(0, 1, 1, 1, 0, Payload.utf8("secret"));
 
         security.wakeUpStale(Refusal.of(Reason.NO_LEADER, "stale"));
-        port.node.reads.get(0).sink().onEntries(List.of(entry), FakeNodeApi.MARKS);
+        port.node.reads.get(0).sink().onSlice(FakeNodeApi.sliceOf(List.of(entry)));
         port.loop.runAll();
 
         assertEquals(responses, read.responses.size());

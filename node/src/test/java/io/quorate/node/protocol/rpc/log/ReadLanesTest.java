@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.StoredBatch;
 import io.grpc.Status;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.v1.LaneCancel;
 import io.quorate.v1.LaneRefusal;
@@ -86,8 +86,7 @@ class ReadLanesTest {
         records.append(0, null, new byte[valueBytes]);
         Payload batch = Payload.wrap(records.build(0, 0, 0));
         sink(lane)
-                .onEntries(
-                        List.of(new LogEntry(new EntryId(1, 1), EntryType.RECORDS, 0, 2, 0, batch)), FakeNodeApi.MARKS);
+                .onSlice(FakeNodeApi.sliceOf(List.of(new StoredBatch(0, 2, 2, 1, 0, batch))));
         return batch.size();
     }
 
@@ -96,7 +95,7 @@ class ReadLanesTest {
     void firstMarks() {
         send(open(1, 0));
 
-        sink(1).onBegin(5, Long.MAX_VALUE);
+        sink(1).onBegin(5);
 
         assertEquals(100, itemsOf(1).get(0).getResponse().getHighWatermark());
         assertFalse(sink(1).isReady());
