@@ -45,6 +45,8 @@ public final class KeyedAppend implements ResumingRead.Sink {
     private final ResumingRead read;
     private final HashCode sent;
     private final Hasher stored = Hashing.sha256().newHasher();
+    private long unseenRecords;
+    private boolean mayHaveHoles;
 
     private KeyedAppend(
             Exchange exchange,
@@ -59,12 +61,13 @@ public final class KeyedAppend implements ResumingRead.Sink {
         Hasher hasher = Hashing.sha256().newHasher();
         request.getRecords().getRecordsList().forEach(record -> add(hasher, record.toBuilder()));
         this.sent = hasher.hash();
+        this.unseenRecords = request.getRecords().getRecordsCount();
         ReadRequest original = ReadRequest.newBuilder()
                 .setTopic(request.getTopic())
                 .setPartition(request.getPartition())
                 .setGroupId(request.getGroupId())
                 .setOffset(offset)
-                .setMaxRecords(request.getRecords().getRecordsCount())
+                .setUntilOffset(offset + unseenRecords)
                 .build();
         this.read = new ResumingRead(exchange, calls, memory, original, this);
     }
@@ -167,12 +170,15 @@ public final class KeyedAppend implements ResumingRead.Sink {
                     .addAllHeaders(record.getHeadersList());
             add(stored, record.hasKey() ? plain.setKey(record.getKey()) : plain);
         }
+        unseenRecords -= response.getRecordsCount();
+        mayHaveHoles |= response.getMayHaveHoles();
         read.next();
     }
 
+    /** Records in a hole cannot be compared, like trimmed ones. */
     @Override
     public void onEnd() {
-        if (stored.hash().equals(sent)) {
+        if (stored.hash().equals(sent) || (mayHaveHoles && unseenRecords > 0)) {
             onSame.run();
         } else {
             onRefused.accept(reused());

@@ -33,14 +33,17 @@ final class ReadPlan {
         final int partition;
         final long groupId;
 
-        /** The offset after the last record that has come from the node. */
+        /** The node has sent every record below this offset. */
         long nextOffset;
 
-        /** The generation of that record; 0 if unknown. */
+        /** The generation of the last of them; 0 if unknown. */
         long lastGeneration;
 
         /** Where a read that does not follow ends. */
         long endOffset;
+
+        /** Such a read also ends after this many more records. */
+        long remainingRecords = Long.MAX_VALUE;
 
         long lowWatermark;
         long highWatermark;
@@ -54,6 +57,10 @@ final class ReadPlan {
         private Range(Topic topic, int partition) {
             this.partition = partition;
             this.groupId = topic.getPartitions(partition).getGroupId();
+        }
+
+        boolean isRead() {
+            return nextOffset >= endOffset || remainingRecords == 0;
         }
     }
 
@@ -69,6 +76,7 @@ final class ReadPlan {
     /** The worst of all partitions; empty if one of them can prove no bound. */
     private OptionalLong stalenessMillis = OptionalLong.of(0);
 
+    private boolean mayHaveHoles;
     private Optional<Problem> refusal = Optional.empty();
 
     ReadPlan(ReadTopicRequest request, Topic topic) throws InvalidRequestException {
@@ -175,6 +183,7 @@ final class ReadPlan {
         range.highWatermark = marks.getHighWatermark();
         range.highGeneration = marks.getLastGeneration();
         range.endOffset = marks.getHighWatermark();
+        mayHaveHoles |= marks.getMayHaveHoles();
         if (marks.hasSessionToken()) {
             session =
                     Optional.of(session.orElse(SessionToken.EMPTY).merge(SessionToken.parse(marks.getSessionToken())));
@@ -254,7 +263,7 @@ final class ReadPlan {
             for (int index = 0; index < shortestFirst.size(); index++) {
                 Range range = shortestFirst.get(index);
                 long share = Math.min(range.endOffset - range.nextOffset, left / (shortestFirst.size() - index));
-                range.endOffset = range.nextOffset + share;
+                range.remainingRecords = share;
                 left -= share;
             }
         }
@@ -274,11 +283,21 @@ final class ReadPlan {
         return true;
     }
 
+    /** Moves the cursor past the holes below an offset. The client has got all records below it. */
+    void pass(Range range, long offset) {
+        if (offset > cursor.position(range.partition).orElseThrow()) {
+            cursor.set(range.partition, offset, cursor.lastGeneration(range.partition));
+        }
+    }
+
     /**
-     * The cursor after a whole read that does not follow. It is needed before the records, so the newest generation
-     * stands in for that of the last one. After a break, that may refuse a cursor needlessly, but misses no loss.
+     * Fixes the ends of a read that does not follow, and returns the cursor after it. That is needed before the records.
+     * So a hole counts against the limit of records, and the newest generation stands in for that of the last record.
+     * After a break, that may refuse a cursor needlessly, but misses no loss.
      */
-    String endCursor() {
+    String promiseEndCursor() {
+        ranges.forEach(range -> range.endOffset =
+                range.nextOffset + Math.min(range.endOffset - range.nextOffset, range.remainingRecords));
         TopicCursor end = cursor.copy();
         ranges.forEach(range -> end.set(
                 range.partition,
@@ -287,14 +306,13 @@ final class ReadPlan {
         return end.toText();
     }
 
-    /** The records that a read that does not follow has still to get. */
-    long recordsToRead() {
-        return ranges.stream()
-                .mapToLong(range -> range.endOffset - range.nextOffset)
-                .sum();
+    /** The records up to the promised cursor; empty if offsets do not count them. */
+    OptionalLong recordsToRead() {
+        long offsets = ranges.stream().mapToLong(range -> range.endOffset - range.nextOffset).sum();
+        return mayHaveHoles ? OptionalLong.empty() : OptionalLong.of(offsets);
     }
 
-    /** The records after the cursor, as far as they are known. */
+    /** The records after the cursor, as far as they are known. A hole counts until the cursor has passed it. */
     long recordsAfterCursor() {
         return ranges.stream()
                 .mapToLong(range -> Math.max(

@@ -153,16 +153,13 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
                 begin().put(STALENESS, response.getStalenessMs());
             }
             if (!events) {
-                begin().put(
-                                "Quorate-Record-Count",
-                                response.getRecordsCount()
-                                        + requireNonNull(read).recordsLeft());
+                requireNonNull(read).recordCount(response).ifPresent(count -> begin().put("Quorate-Record-Count", count));
             }
         }
         // The first event gives the client a position, even if it gets no record before it reconnects. A session gets
         // its token before the records that the token covers.
         if (events && (first || response.getRecordsCount() == 0 || response.hasSessionToken())) {
-            long nextOffset = response.getNextOffset() - response.getRecordsCount();
+            long nextOffset = response.getRecordsCount() > 0 ? response.getRecords(0).getOffset() : response.getNextOffset();
             piece.raw(first ? RECONNECT_SOON : "")
                     .raw("event: watermarks\n" + idAndData(nextOffset))
                     .tree(marksIn(response))

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.http.records;
 
+import java.util.OptionalLong;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.protocol.http.exchange.Exchange;
 import io.quorate.node.protocol.http.exchange.NodeCalls;
@@ -99,8 +100,8 @@ final class ResumingRead {
         timer.cancel();
         timer = exchange.schedule(UNNEEDED, calls::cancel);
         sinkWaits = false;
-        // A replica that lags behind the fixed end answers without records, and must not be asked for ever.
-        if (!endFixed || response.getRecordsCount() > 0) {
+        // A replica that lags behind the fixed end gets no further, and must not be asked for ever.
+        if (!endFixed || response.getNextOffset() > rest.getOffset()) {
             calls.onProgress();
         }
         advancePast(response);
@@ -134,10 +135,14 @@ final class ResumingRead {
         complete |= endsBy(response.getNextOffset());
     }
 
-    /** The number of records that the sink has not got yet. Only for a read that does not follow, after a response. */
-    long recordsLeft() {
+    /**
+     * The number of records in the whole read, told by its first response; empty if offsets do not count them. Only for a
+     * read that does not follow.
+     */
+    OptionalLong recordCount(ReadResponse first) {
         long untilEnd = complete ? 0 : rest.getUntilOffset() - rest.getOffset();
-        return rest.getMaxRecords() > 0 ? Math.min(untilEnd, rest.getMaxRecords()) : untilEnd;
+        long left = rest.getMaxRecords() > 0 ? Math.min(untilEnd, rest.getMaxRecords()) : untilEnd;
+        return first.getMayHaveHoles() ? OptionalLong.empty() : OptionalLong.of(first.getRecordsCount() + left);
     }
 
     private boolean endsBy(long offset) {

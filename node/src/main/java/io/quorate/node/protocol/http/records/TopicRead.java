@@ -3,6 +3,8 @@ package io.quorate.node.protocol.http.records;
 
 import static java.util.Objects.requireNonNull;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
 import io.quorate.node.protocol.http.exchange.Backend;
 import io.quorate.node.protocol.http.exchange.Exchange;
 import io.quorate.node.protocol.http.exchange.NodeCalls;
@@ -55,6 +57,7 @@ final class TopicRead {
 
     private final Exchange exchange;
     private final ReadTopicRequest request;
+    private final ReadPlan plan;
     private final List<Range> ranges;
     private final Sink sink;
     private final Turns turns;
@@ -65,11 +68,12 @@ final class TopicRead {
 
     private boolean lanesAreDue;
 
-    /** @param ranges may grow; see {@link #onGrown} */
-    TopicRead(Backend backend, Exchange exchange, ReadTopicRequest request, List<Range> ranges, Sink sink) {
+    /** @param plan its ranges may grow; see {@link #onGrown} */
+    TopicRead(Backend backend, Exchange exchange, ReadTopicRequest request, ReadPlan plan, Sink sink) {
         this.exchange = exchange;
         this.request = request;
-        this.ranges = ranges;
+        this.plan = plan;
+        this.ranges = plan.ranges;
         this.sink = sink;
         ResponseMemory memory = new ResponseMemory(exchange, 0);
         this.turns = new Turns(new NodeCalls(backend, exchange), memory);
@@ -83,7 +87,7 @@ final class TopicRead {
             reopenLanesLater();
         } else {
             turns.begin(ranges.stream()
-                    .filter(range -> range.nextOffset < range.endOffset)
+                    .filter(range -> !range.isRead())
                     .toList());
         }
     }
@@ -128,9 +132,10 @@ final class TopicRead {
                 request.hasMaxValueBytes() ? Integer.toUnsignedLong(request.getMaxValueBytes()) : Long.MAX_VALUE;
         response.getRecordsList().forEach(record -> {
             records.add(TopicRecords.of(range.partition, record, maxValueBytes));
-            range.nextOffset = record.getOffset() + 1;
             range.lastGeneration = record.getGeneration();
         });
+        range.nextOffset = Math.max(range.nextOffset, response.getNextOffset());
+        range.remainingRecords -= response.getRecordsCount();
         if (request.getFollow()) {
             range.lowWatermark = Math.max(range.lowWatermark, response.getLowWatermark());
             if (response.getHighWatermark() > range.highWatermark) {
@@ -161,7 +166,7 @@ final class TopicRead {
             if (range != null) {
                 ReadRequest.Builder turn = requestFor(range);
                 if (!request.getFollow()) {
-                    turn.setUntilOffset(range.endOffset);
+                    turn.setUntilOffset(range.endOffset).setMaxRecords(request.getMaxRecords() == 0 ? 0 : range.remainingRecords);
                 }
                 read = new ResumingRead(exchange, calls, memory, turn.build(), this);
                 read.next();
@@ -175,14 +180,18 @@ final class TopicRead {
         @Override
         public void onResponse(ReadResponse response) {
             List<TopicRecord> records = new ArrayList<>();
-            take(waiting.element(), response, records);
-            sink.onRecords(records, requireNonNull(read)::next);
+            Range range = waiting.element();
+            take(range, response, records);
+            sink.onRecords(records, () -> {
+                plan.pass(range, range.nextOffset);
+                requireNonNull(read).next();
+            });
         }
 
         @Override
         public void onEnd() {
             Range range = waiting.element();
-            if (!request.getFollow() && range.nextOffset < range.endOffset) {
+            if (!request.getFollow() && !range.isRead()) {
                 onRefused(Problem.unavailable("the replica ends before offset " + range.endOffset));
             } else {
                 waiting.remove();
@@ -261,18 +270,24 @@ final class TopicRead {
                 return;
             }
             List<TopicRecord> records = new ArrayList<>();
+            // A turn may take a range further before the sink is done with these records.
+            Map<Range, Long> reached = new LinkedHashMap<>();
             for (ReadLaneResponse item : items) {
                 Range range = ranges.get((int) item.getLane() - 1);
                 if (item.hasEnd()) {
                     polled.add(range);
                 } else {
                     take(range, item.getResponse(), records);
+                    reached.put(range, range.nextOffset);
                 }
             }
             delivering = true;
             timer.cancel();
             timer = exchange.schedule(ResumingRead.UNNEEDED, calls::cancel);
-            sink.onRecords(records, this::next);
+            sink.onRecords(records, () -> {
+                reached.forEach(plan::pass);
+                next();
+            });
         }
 
         /** The turns meet the cause again if it lasts, and report it. */

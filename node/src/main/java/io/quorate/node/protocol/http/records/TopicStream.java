@@ -113,7 +113,7 @@ public final class TopicStream extends StreamedResponse implements TopicRead.Sin
         HttpFields.Mutable headers = begin();
         plan().sessionToken().ifPresent(token -> headers.put(SESSION_TOKEN, token));
         plan().stalenessMillis().ifPresent(millis -> headers.put(STALENESS, millis));
-        TopicRead read = new TopicRead(backend, exchange, request, plan().ranges, this);
+        TopicRead read = new TopicRead(backend, exchange, request, plan(), this);
         JsonOutput first = new JsonOutput();
         if (events) {
             // The first event gives the client a position, even if it gets no record before it reconnects.
@@ -125,7 +125,8 @@ public final class TopicStream extends StreamedResponse implements TopicRead.Sin
         } else if (document) {
             first.raw("{\"records\":[");
         } else {
-            headers.put("Quorate-Record-Count", plan().recordsToRead()).put("Quorate-Cursor", plan().endCursor());
+            headers.put("Quorate-Cursor", plan().promiseEndCursor());
+            plan().recordsToRead().ifPresent(count -> headers.put("Quorate-Record-Count", count));
         }
         sending = true;
         write(first, () -> {
